@@ -202,6 +202,9 @@ func (c *respConn) appendMember(listed bool) {
 	}
 }
 
+// These errors have the texts of Redis, because clients recognise them.
+//
+//nolint:staticcheck // the texts begin with a capital letter
 var (
 	errArrayLength = errors.New("Protocol error: invalid multibulk length")
 	errBulkLength  = errors.New("Protocol error: invalid bulk length")

@@ -22,8 +22,8 @@ import (
 func (r *Redis) sendInPieces(t *testing.T, sent string, size int) string {
 	t.Helper()
 	client, server := net.Pipe()
-	done := make(chan error, 1)
-	go func() { done <- (&respConn{Conn: server}).serve(r); _ = server.Close() }()
+	done := make(chan struct{})
+	go func() { _ = (&respConn{Conn: server}).serve(r); close(done); _ = server.Close() }()
 	got := make(chan string, 1)
 	go func() {
 		text, _ := io.ReadAll(client)
@@ -197,7 +197,7 @@ func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	server := newFixture(t).redis()
 	client, serverConn := net.Pipe()
 	c, done := &respConn{Conn: serverConn}, make(chan error, 1)
-	go func() { done <- c.serve(server) }()
+	go func() { _ = c.serve(server); close(done) }()
 	words := slices.Repeat([]string{""}, 100_000)
 	words[0] = "PING"
 	go func() { _, _ = client.Write([]byte(encodeCommand(words...))) }()
@@ -216,8 +216,8 @@ func TestImpossibleLengthIsRefusedAtOnce(t *testing.T) {
 	for _, sent := range []string{"*99999999\r\n", "*2\r\n$9999999999\r\n", "*2\r\n$4\r\nPING\r\n$1048577\r\n"} {
 		server := newFixture(t).redis()
 		client, serverConn := net.Pipe()
-		done := make(chan error, 1)
-		go func() { done <- (&respConn{Conn: serverConn}).serve(server); _ = serverConn.Close() }()
+		done := make(chan struct{})
+		go func() { _ = (&respConn{Conn: serverConn}).serve(server); close(done); _ = serverConn.Close() }()
 		go func() { _, _ = client.Write([]byte(sent)) }()
 		if answer, _ := io.ReadAll(client); !strings.HasPrefix(string(answer), "-ERR Protocol error: invalid") {
 			t.Errorf("%q: %q", sent, answer)

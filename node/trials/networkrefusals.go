@@ -149,7 +149,8 @@ func (s *Service) isDue(institution string) bool {
 	last, isKnown := s.network.records.Get(memberPrefix + institution)
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()
-	return !(isKnown && s.Now().Sub(time.UnixMilli(last.ChangedAt)) < memberInterval) && !s.Now().Before(s.network.faults[institution].retryAt)
+	isFresh := isKnown && s.Now().Sub(time.UnixMilli(last.ChangedAt)) < memberInterval
+	return !isFresh && !s.Now().Before(s.network.faults[institution].retryAt)
 }
 
 // updateMember asks a member for its refusals, and stores its answer.
