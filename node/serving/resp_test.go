@@ -196,7 +196,7 @@ func BenchmarkPipeline(b *testing.B) {
 func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	server := newFixture(t).redis()
 	client, serverConn := net.Pipe()
-	c, done := &respConn{Conn: serverConn}, make(chan error, 1)
+	c, done := &respConn{Conn: serverConn}, make(chan struct{})
 	go func() { _ = c.serve(server); close(done) }()
 	words := slices.Repeat([]string{""}, 100_000)
 	words[0] = "PING"
