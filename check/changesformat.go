@@ -18,8 +18,8 @@ import (
 //	8        hash of its token; see hashKey
 //	varint   time from its last payment to this portion, in milliseconds
 //	uvarint  number of its usual amounts; if it is not 0:
-//	           4        currency; if the highest bit is set, the upper byte has the days with signs
-//	                    of a stolen card, and the currency has three letters
+//	           4        currency; if the highest bit is set, the lowest 15 bits have its letters as
+//	                    in a [habitEntry], and the next 14 bits have the [signs] of a stolen card
 //	           uvarint  mean, as a float64 with its bytes in reverse, so that common numbers are short
 //	           uvarint  sum of squared differences from the mean, in the same form
 //	         for each window
@@ -48,7 +48,7 @@ const (
 	habitsPortion   = 3
 	maxPortionHead  = 1 + binary.MaxVarintLen64
 
-	signsInCurrency  = 24
+	signsInCurrency  = letterBits * currencyLetters
 	hasSigns         = 1 << 31
 	sameAsBefore     = 0x80
 	maxListedParties = 7
@@ -98,8 +98,10 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 	payments := atomic.LoadUint64(&sl.usualCount)
 	if dst = binary.AppendUvarint(dst, payments); payments > 0 {
 		currency := atomic.LoadUint32(&sl.currency)
-		if s := atomic.LoadUint32(&sl.signs); s != 0 && currency < 1<<signsInCurrency {
-			currency |= hasSigns | s<<signsInCurrency
+		if s := atomic.LoadUint32(&sl.signs); s != 0 {
+			if letters, ok := packCurrency(currency); ok {
+				currency = hasSigns | s<<signsInCurrency | letters
+			}
 		}
 		dst = binary.LittleEndian.AppendUint32(dst, currency)
 		dst = binary.AppendUvarint(dst, bits.ReverseBytes64(atomic.LoadUint64(&sl.mean)))
@@ -237,7 +239,7 @@ func (m *savedSubject) read(r *portionReader, savedAt int64) {
 	if m.habit.count = r.uvarint(); m.habit.count > 0 {
 		m.currency = binary.LittleEndian.Uint32(r.bytes(4))
 		if m.currency&hasSigns != 0 {
-			m.signs, m.currency = signs(m.currency>>signsInCurrency&allSigns), m.currency&(1<<signsInCurrency-1)
+			m.signs, m.currency = signs(m.currency>>signsInCurrency&allSigns), unpackCurrency(m.currency)
 		}
 		m.habit.mean, m.habit.squares = r.float(), r.float()
 	}

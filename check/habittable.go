@@ -57,9 +57,10 @@ type habitSet struct {
 // habitEntry has the usual amounts of one subject, in three numbers:
 //
 //	hash     hash of the subject's token; 0 for a free place
-//	state    from the upper bits: days with signs of a stolen card (7 bits), time of the last payment in
+//	state    from the upper bits: the lower half of the [signs] (7 bits), time of the last payment in
 //	         minutes (26 bits), number of payments (16 bits), three letters of the currency (5 bits each)
-//	amounts  mean and sum of squared differences, each as a float32
+//	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits have the upper half of
+//	         the signs instead, so the sum is exact to five digits
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
@@ -71,23 +72,37 @@ const (
 	maxHabitCount   = 1<<habitCountBits - 1
 )
 
-// newHabitEntry returns an entry, or false if the currency is not a code of three letters.
-func newHabitEntry(hash uint64, h habit, currency uint32, last int64, s signs) (e habitEntry, ok bool) {
-	letters := uint64(0)
+// packCurrency returns a currency of [encodeCurrency] in 15 bits, or false if it is not a code of three letters.
+func packCurrency(currency uint32) (letters uint32, ok bool) {
 	for shift := 8 * (currencyLetters - 1); shift >= 0; shift -= 8 {
 		letter := currency >> shift & 0xff
 		if letter < 'A' || letter > 'Z' {
-			return e, false
+			return 0, false
 		}
-		letters = letters<<letterBits | uint64(letter-'A')
+		letters = letters<<letterBits | (letter - 'A')
 	}
-	state := uint64(last/time.Minute.Milliseconds())<<minuteShift | min(h.count, maxHabitCount)<<(letterBits*currencyLetters) | letters
-	e = habitEntry{hash, state, uint64(math.Float32bits(float32(h.mean)))<<32 | uint64(math.Float32bits(float32(h.squares)))}
-	return e.withSigns(s), currency>>(8*currencyLetters) == 0
+	return letters, currency>>(8*currencyLetters) == 0
+}
+
+// unpackCurrency reverses packCurrency. It reads only the lowest 15 bits.
+func unpackCurrency(letters uint32) (currency uint32) {
+	for at := currencyLetters - 1; at >= 0; at-- {
+		currency = currency<<8 | ('A' + letters>>(letterBits*at)&(1<<letterBits-1))
+	}
+	return currency
+}
+
+// newHabitEntry returns an entry, or false if the currency is not a code of three letters.
+func newHabitEntry(hash uint64, h habit, currency uint32, last int64, s signs) (e habitEntry, ok bool) {
+	letters, ok := packCurrency(currency)
+	state := uint64(last/time.Minute.Milliseconds())<<minuteShift | min(h.count, maxHabitCount)<<(letterBits*currencyLetters) | uint64(letters)
+	squares := math.Float32bits(float32(h.squares)) + firstSigns/2 // rounds, because withSigns replaces the lowest bits
+	e = habitEntry{hash, state, uint64(math.Float32bits(float32(h.mean)))<<32 | uint64(squares)}
+	return e.withSigns(s), ok
 }
 
 func (e habitEntry) habit() habit {
-	return habit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts)))}
+	return habit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts) &^ firstSigns))}
 }
 
 func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLetters) & maxHabitCount }
@@ -97,26 +112,22 @@ func (e habitEntry) last() int64 { return int64(e.minutes()) * time.Minute.Milli
 
 func (e habitEntry) minutes() uint64 { return e.state << signDays >> (signDays + minuteShift) }
 
-func (e habitEntry) signs() signs { return signs(e.state >> signShift) }
+func (e habitEntry) signs() signs { return signs(e.state>>signShift | e.amounts&firstSigns<<signDays) }
 
 func (e habitEntry) withSigns(s signs) habitEntry {
-	e.state = e.state<<signDays>>signDays | uint64(s)<<signShift
+	e.state = e.state<<signDays>>signDays | uint64(s&firstSigns)<<signShift
+	e.amounts = e.amounts&^firstSigns | uint64(s>>signDays)
 	return e
 }
 
-func (e habitEntry) currency() (code uint32) {
-	for at := currencyLetters - 1; at >= 0; at-- {
-		code = code<<8 | uint32('A'+e.state>>(letterBits*at)&(1<<letterBits-1))
-	}
-	return code
-}
+func (e habitEntry) currency() uint32 { return unpackCurrency(uint32(e.state)) }
 
 // withMore returns the entry with the usual amounts of an older entry, if that has more payments in the same
 // currency. An older entry stays behind if a check could not read it, because others kept changing its set.
 func (e habitEntry) withMore(older habitEntry) habitEntry {
 	if older.count() > e.count() && older.currency() == e.currency() {
 		const minute = uint64(1)<<minuteShift - 1
-		return habitEntry{e.hash, e.state&^minute | older.state&minute, older.amounts}
+		return habitEntry{e.hash, e.state&^minute | older.state&minute, older.amounts}.withSigns(e.signs())
 	}
 	return e
 }
@@ -375,15 +386,21 @@ func (s *habitSets) remove(hash uint64) (removed int64) {
 
 // update adds the amount of a payment to the usual amounts of a subject, or removes it.
 func (t *habitTable) update(hash uint64, s *subjectPayment, belongs bool) {
-	e, ok := t.find(hash, s.now)
-	if !ok || e.currency() != s.currency {
+	t.change(hash, s.currency, s.now, func(h habit) habit {
+		if belongs {
+			return h.add(s.amount)
+		}
+		return h.remove(s.amount)
+	})
+}
+
+// change replaces the usual amounts of a subject, if they are in this currency.
+func (t *habitTable) change(hash uint64, currency uint32, now int64, changed func(habit) habit) {
+	e, ok := t.find(hash, now)
+	if !ok || e.currency() != currency {
 		return
 	}
-	h := e.habit().remove(s.amount)
-	if belongs {
-		h = e.habit().add(s.amount)
-	}
-	if e, ok = newHabitEntry(hash, h, s.currency, e.last(), e.signs()); ok {
+	if e, ok = newHabitEntry(hash, changed(e.habit()), currency, e.last(), e.signs()); ok {
 		t.current.Load().put(e, replaceKnown)
 	}
 }

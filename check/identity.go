@@ -9,7 +9,8 @@ import (
 
 // If the answer is step_up, the institution checks the identity of the payer, and then asks again.
 // The results of identity checks are stored as exceptions in a separate set. A key is made of an
-// identifier of the payer and the device; see [IdentityKeys].
+// identifier of the payer and the device; see [IdentityKeys]. A payer who pays with a card at a
+// terminal has no device. His identity check is valid for this one payment; see [PaymentKeys].
 
 // payerKinds has the kinds of identifiers that identify a payer. Identifiers of other kinds may
 // change from one payment of a person to the next.
@@ -22,20 +23,49 @@ func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payerKinds
 // IsPayersDevice reports whether the subject is a device, and not the payee's.
 func (s *Subject) IsPayersDevice() bool { return s.Kind == risk.KindDevice && s.Role != risk.RolePayee }
 
+// IsPlace reports whether the subject is a terminal or a store at which the payer pays.
+func (s *Subject) IsPlace() bool {
+	return (s.Kind == risk.KindTerminal || s.Kind == risk.KindStore) && s.Role != risk.RolePayer
+}
+
+// identityScope says where an identity check is valid: on a device, or for one payment at a place.
+type identityScope struct {
+	institution string
+	payment     *risk.Payment // nil for a device
+}
+
+// isBoundTo reports whether the subject is the device or the place of the scope.
+func (scope identityScope) isBoundTo(s *Subject) bool {
+	if scope.payment == nil {
+		return s.IsPayersDevice()
+	}
+	return s.IsPlace()
+}
+
 // IdentityKeys returns the keys for a successful identity check: one for each identifier of the
 // payer, each device and each epoch. Every institution has its own keys, even if one node answers
 // several.
-func IdentityKeys(institution string, subjects []Subject) (keys []IdentityKey) {
+func IdentityKeys(institution string, subjects []Subject) []IdentityKey {
+	return identityScope{institution: institution}.keys(subjects)
+}
+
+// PaymentKeys is like [IdentityKeys], for one payment at a terminal or a store. The keys also cover the transaction id
+// and the amount, because a terminal that was taken over could use an id again.
+func PaymentKeys(institution string, subjects []Subject, payment *risk.Payment) []IdentityKey {
+	return identityScope{institution, payment}.keys(subjects)
+}
+
+func (scope identityScope) keys(subjects []Subject) (keys []IdentityKey) {
 	for i := range subjects {
 		for j := range subjects {
 			payer, device := &subjects[i], &subjects[j]
-			if !payer.IsPayer() || !device.IsPayersDevice() {
+			if !payer.IsPayer() || !scope.isBoundTo(device) {
 				continue
 			}
 			for p := range payer.Asked {
 				for d := range device.Asked {
 					if canPair(payer, p, device, d) {
-						keys = append(keys, IdentityKey{identityKey(institution, &payer.Asked[p], &device.Asked[d]), payer.Asked[p].Epoch})
+						keys = append(keys, IdentityKey{scope.key(&payer.Asked[p], &device.Asked[d]), payer.Asked[p].Epoch})
 					}
 				}
 			}
@@ -52,7 +82,7 @@ func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 		if device := &subjects[i]; device.IsPayersDevice() {
 			for d := range device.Asked {
 				if canPair(device, d, device, d) {
-					keys = append(keys, IdentityKey{identityKey(institution, &device.Asked[d], &device.Asked[d]), device.Asked[d].Epoch})
+					keys = append(keys, IdentityKey{identityScope{institution: institution}.key(&device.Asked[d], &device.Asked[d]), device.Asked[d].Epoch})
 				}
 			}
 		}
@@ -74,14 +104,17 @@ func canPair(payer *Subject, p int, device *Subject, d int) bool {
 	return a.Kind == payer.Kind && b.Kind == device.Kind && a.Scope == (risk.Scope{}) && b.Scope == (risk.Scope{}) && a.Epoch == b.Epoch
 }
 
-// identityKey returns a key that is not the token of any identifier. So no institution can list it,
-// and no query has it.
-func identityKey(institution string, payer, device *risk.Asked) Key {
+// key returns a key that is not the token of any identifier. So no institution can list it, and no
+// query has it.
+func (scope identityScope) key(payer, device *risk.Asked) Key {
 	var buffer [256]byte
 	text := append(buffer[:0], "risknet identity check\n"...)
-	text = binary.AppendUvarint(text, uint64(len(institution)))
-	text = append(append(text, institution...), byte(payer.Kind))
+	text = binary.AppendUvarint(text, uint64(len(scope.institution)))
+	text = append(append(text, scope.institution...), byte(payer.Kind))
 	text = append(append(text, payer.Token[:]...), device.Token[:]...)
+	if p := scope.payment; p != nil {
+		text = append(binary.BigEndian.AppendUint64(text, uint64(p.Amount)), p.TransactionID...)
+	}
 	sum := sha256.Sum256(text)
 	return Key{risk.KindDevice, risk.Token(sum[:len(risk.Token{})])}
 }
@@ -105,7 +138,11 @@ func (w *work) applyIdentityCheck(q *Query) {
 			return
 		}
 	}
-	check, ok := w.findIdentityCheck(q)
+	scope := identityScope{institution: q.Institution}
+	if q.Payment.TransactionID != "" && !q.hasPayersDevice() {
+		scope.payment = &q.Payment
+	}
+	check, ok := w.findIdentityCheck(q, scope)
 	if !ok {
 		return
 	}
@@ -121,7 +158,16 @@ func (w *work) applyIdentityCheck(q *Query) {
 			w.verdict.Advice = max(w.verdict.Advice, advice)
 		}
 	}
-	w.addReason(identityReason(check.subject, check.expires))
+	w.addReason(identityReason(check.subject, check.expires, scope.payment != nil))
+}
+
+func (q *Query) hasPayersDevice() bool {
+	for i := range q.Subjects {
+		if q.Subjects[i].IsPayersDevice() {
+			return true
+		}
+	}
+	return false
 }
 
 // allowsIdentityCheck reports whether an identity check can replace step_up if the verdict has this
@@ -149,16 +195,16 @@ type identityCheck struct {
 // findIdentityCheck returns the identity check that covers a query. Each identifier of the payer
 // needs an identity check on this device. Otherwise, a stolen card would pass together with a phone
 // that was checked.
-func (w *work) findIdentityCheck(q *Query) (found identityCheck, ok bool) {
+func (w *work) findIdentityCheck(q *Query, scope identityScope) (found identityCheck, ok bool) {
 	for i := range q.Subjects {
 		if !q.Subjects[i].IsPayer() {
 			continue
 		}
 		for j := range q.Subjects {
-			if !q.Subjects[j].IsPayersDevice() {
+			if !scope.isBoundTo(&q.Subjects[j]) {
 				continue
 			}
-			e := w.findIdentityCheckOn(q, i, j)
+			e := w.findIdentityCheckOn(scope, &q.Subjects[i], &q.Subjects[j])
 			switch {
 			case e == nil && w.isPlaceholder(q, i):
 				continue
@@ -173,21 +219,20 @@ func (w *work) findIdentityCheck(q *Query) (found identityCheck, ok bool) {
 	return found, ok
 }
 
-// findIdentityCheckOn returns the identity check of a payer's identifier on a device. It returns nil if
+// findIdentityCheckOn returns the identity check of a payer's identifier on a device or at a place. It returns nil if
 // there is none, or if a check on the device has failed since.
-func (w *work) findIdentityCheckOn(q *Query, i, j int) *Exception {
-	payer, device := &q.Subjects[i], &q.Subjects[j]
+func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
 	for p := range payer.Asked {
 		for d := range device.Asked {
 			if !canPair(payer, p, device, d) {
 				continue
 			}
-			key := identityKey(q.Institution, &payer.Asked[p], &device.Asked[d])
+			key := scope.key(&payer.Asked[p], &device.Asked[d])
 			e, known := w.view.identities.find(w.checker.hasher.fingerprint(key), key, w.now)
 			if !known {
 				continue
 			}
-			failed := identityKey(q.Institution, &device.Asked[d], &device.Asked[d])
+			failed := scope.key(&device.Asked[d], &device.Asked[d])
 			if f, known := w.view.identities.find(w.checker.hasher.fingerprint(failed), failed, w.now); known && f.Changed >= e.Changed {
 				return nil
 			}

@@ -46,10 +46,14 @@ func overrideReason(e *Exception, subject int) risk.Reason {
 		TextZH: "本机构自定义例外", Subject: subject, Expires: e.Expires}
 }
 
-func identityReason(subject int, expires int64) risk.Reason {
-	return risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires,
+func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reason {
+	r := risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires,
 		Text:   "the payer was identified on this device, so step_up is not needed again",
 		TextZH: "付款人已在该设备上通过远程核身，无需再次核身"}
+	if isForOnePayment {
+		r.Text, r.TextZH = "the payer was identified for this payment, so step_up is not needed again", "付款人已就本笔交易通过核身，无需再次核身"
+	}
+	return r
 }
 
 func protectedReason(p *risk.Protected, subject int) risk.Reason {

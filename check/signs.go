@@ -10,16 +10,18 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// signs has the days with a sign that somebody else has a payer's card: a payment was stopped for its amount and not
-// cleared, or it proved to be fraud where no listing had stopped it. Bit 0 is the day (UTC) of the payer's last payment, bit 1 the day before, and so on.
+// signs counts, for each of the last days, the payments that suggest that somebody else has a payer's card; see
+// [blame.IsSign]. It has two sets of signDays bits: the lower one for the first such payment of a day, and the upper
+// one for the second. In both, the lowest bit is the day (UTC) of the payer's last payment, the next one the day
+// before, and so on.
 //
-// A day has only one bit, so that signs fit into a [habitEntry]. If one of two such payments on a day is cleared, the
-// sign of the other one ends, too.
+// Further payments of a day are not counted, so that signs fit into a [habitEntry].
 type signs uint32
 
 const (
-	signDays = 7
-	allSigns = 1<<signDays - 1
+	signDays   = 7
+	firstSigns = 1<<signDays - 1
+	allSigns   = 1<<(2*signDays) - 1
 )
 
 func dayOf(at int64) int64 { return at / (24 * 60 * 60 * 1000) }
@@ -29,19 +31,26 @@ func (s signs) moveTo(last, next int64) signs {
 	if s == 0 {
 		return 0 // most payers have none
 	}
-	return s << uint64(max(0, dayOf(next)-dayOf(last))) & allSigns
+	days := uint64(max(0, dayOf(next)-dayOf(last)))
+	return s<<days&firstSigns | s>>signDays<<days&firstSigns<<signDays
 }
 
-// set adds or removes the sign of the day of a payment.
+// set adds a sign to the day of a payment, or removes one.
 func (s signs) set(last, paidAt int64, isSign bool) signs {
-	day := signs(1) << uint64(max(0, dayOf(last)-dayOf(paidAt))) & allSigns
-	if isSign {
-		return s | day
+	first := signs(1) << uint64(max(0, dayOf(last)-dayOf(paidAt))) & firstSigns
+	second := first << signDays
+	switch {
+	case isSign && s&first != 0:
+		return s | second
+	case isSign:
+		return s | first
+	case s&second != 0:
+		return s &^ second
 	}
-	return s &^ day
+	return s &^ first
 }
 
-// setFacts writes the number of days with signs, as of now, to into.
+// setFacts writes the number of signs, as of now, to into.
 func (s signs) setFacts(last, now int64, into *rules.Moves) {
 	into.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
@@ -51,10 +60,10 @@ func (sl *slot) setSign(paidAt int64, isSign bool) {
 	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).set(sl.last, paidAt, isSign)))
 }
 
-// RecordOutcome records that a payment was fraud, or that it is known to be good. A fraud that listings have stopped says
-// nothing about the card, so the caller leaves it out. Only payers have signs, so the call
-// does nothing for other subjects. It also does nothing if checks keep using the payer's slot.
-func (d *Dynamics) RecordOutcome(subject *Subject, paidAt int64, isFraud bool) {
+// ChangeSign records that the outcome of a payment has made it a sign of a stolen card, or that it is no sign any more;
+// see [blame.IsSign]. Call it once for each such change. Only payers have signs, so the call does nothing for other
+// subjects. It also does nothing if checks keep using the payer's slot.
+func (d *Dynamics) ChangeSign(subject *Subject, paidAt int64, isSign bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 {
 		return
 	}
@@ -63,7 +72,7 @@ func (d *Dynamics) RecordOutcome(subject *Subject, paidAt int64, isFraud bool) {
 	if i == noSlot {
 		return
 	}
-	d.setSign(&d.slots[i], hash, paidAt, isFraud)
+	d.setSign(&d.slots[i], hash, paidAt, isSign)
 	atomic.StoreUint32(&d.slots[i].sequence, sequence+2)
 	d.changed.set(i)
 }
@@ -76,6 +85,12 @@ func (d *Dynamics) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
 	} else if e, ok := d.habits.find(hash, paidAt); ok {
 		d.habits.current.Load().put(e.withSigns(e.signs().set(e.last(), paidAt, isSign)), replaceKnown)
 	}
+}
+
+// IsAmountRule reports whether the active rule with this id stops payments because of their amount.
+func (c *Checker) IsAmountRule(id string) bool {
+	active := c.Load().rules
+	return active != nil && slices.Contains(active.amountRules, id)
 }
 
 // findAmountRules returns the ids of the rules about the amount of a payment. See [blame.IsAmountRule].

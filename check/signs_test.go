@@ -88,15 +88,37 @@ func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
 			}
 		}
-		d.RecordOutcome(&w.payer, paidAt, false)
+		d.ChangeSign(&w.payer, paidAt, false)
 		w.expect(0, "after the customer was identified")
-		d.RecordOutcome(&w.payer, paidAt, true)
+		d.ChangeSign(&w.payer, paidAt, true)
 		w.expect(1, "after a fraud")
-		d.RecordOutcome(&w.payer, w.now-8*dayMillis, true)
+		d.ChangeSign(&w.payer, w.now-8*dayMillis, true)
 		w.expect(1, "after an old fraud")
 		payee := Subject{Kind: w.payer.Kind, Role: risk.RolePayee, Asked: w.payer.Asked}
-		d.RecordOutcome(&payee, w.now, true)
+		d.ChangeSign(&payee, w.now, true)
 		w.expect(1, "after a fraud of somebody who paid him")
+	}
+}
+
+// A thief's payment is stopped. On the same day the holder of the card is stopped too, and he is identified.
+func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
+	for _, isInSlot := range []bool{true, false} {
+		w := newSignWorld(t)
+		d := w.checker.Dynamics()
+		w.pay("usual", 100, "")
+		w.pay("thief", 20_000, "")
+		w.pay("holder", 30_000, "")
+		w.expect(2, "after two stopped payments")
+		if !isInSlot {
+			for other := 10; other < 60; other++ {
+				countUsual(d, newPhoneKey(other), w.now+int64(other), 1)
+			}
+		}
+		d.ChangeSign(&w.payer, w.now, false)
+		w.now += 6 * dayMillis
+		w.expect(1, "after one of them was cleared")
+		w.now += dayMillis
+		w.expect(0, "a week later")
 	}
 }
 
@@ -130,7 +152,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 		now += dayMillis
 		for i := range payers {
 			countUsual(d, newPhoneKey(i), now, 1000)
-			if i%2 == 0 && day < 2 {
+			for range (1 - i%2) * (2 - int(day)) { // two signs on the first day, one on the second
 				d.countPayment(hashKey(newPhoneKey(i)), &subjectPayment{now: now, amount: 90_000, currency: encodeCurrency("CNY"), hasUnusualAmount: true})
 			}
 		}
@@ -144,7 +166,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 		}
 	}
 	for i := range payers {
-		want := int64(2 - i%2*2)
+		want := int64(3 - i%2*3)
 		for name, one := range map[string]*Dynamics{"before": d, "after": after} {
 			if m := velocityAt(one, newPhoneKey(i), now, 1000); m.Signs != want || m.Payments != 3 || m.Mean != 1000 {
 				t.Errorf("payer %d %s the restart: %d signs instead of %d, %d payments with the mean %d", i, name, m.Signs, want, m.Payments, m.Mean)

@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // reportedPlace is a terminal or a shop that is reported as a place where stolen cards are used.
@@ -83,7 +84,7 @@ func (c *Client) disputeTime(ctx context.Context, now time.Time) (time.Duration,
 func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAfter time.Duration) (places []*reportedPlace, err error) {
 	known := map[string]*reportedPlace{}
 	in := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
-	_, err = c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) error {
+	_, err = c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) (err error) {
 		for _, d := range page.Decisions {
 			s := placeToBlame(d)
 			if s == nil {
@@ -94,11 +95,33 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 				known[key] = &reportedPlace{subject: s}
 				places = append(places, known[key])
 			}
-			known[key].payments = append(known[key].payments, stoppedPayment(d, now, undisputedAfter))
+			p := stoppedPayment(d, now, undisputedAfter)
+			if p.End == blame.EndUnknown && p.Usual {
+				if p.End, err = c.endByIdentityCheck(ctx, d); err != nil {
+					return err
+				}
+			}
+			known[key].payments = append(known[key].payments, p)
 		}
 		return nil
 	})
 	return places, err
+}
+
+// endByIdentityCheck returns EndedWell if a later answer about a stopped payment says that its payer was identified.
+func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.End, err error) {
+	in := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
+		FromMs: stopped.AtMs, ToMs: stopped.AtMs + (24 * time.Hour).Milliseconds()}
+	if token.IsMissingNumber(in.TransactionId) || in.TransactionId == "" {
+		return blame.EndUnknown, nil
+	}
+	_, err = c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) error {
+		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(stopped), d) }) {
+			end = blame.EndedWell
+		}
+		return nil
+	})
+	return end, err
 }
 
 // placeToBlame returns the subject of a payment that is listed as a place where stolen cards are used, or nil.

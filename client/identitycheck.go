@@ -2,11 +2,13 @@ package client
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
 )
 
 // IdentityCheck is the result of verifying a payer's identity again, after a check has returned the advice step_up.
@@ -20,29 +22,39 @@ type IdentityCheck struct {
 }
 
 // AddIdentityCheck reports an identity check to the nodes of the institution. The question must have the subjects of
-// the check that returned step_up.
+// the check that returned step_up. If it has a terminal or a store and no device, the identity check is valid for one
+// payment. Then the question must have the transaction id and the amount, too.
 func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
 	checkRequest, _ := question.request(keys, nil)
-	return c.addIdentityCheck(ctx, checkRequest.Subjects, check)
+	return c.addIdentityCheck(ctx, checkRequest.Subjects, checkRequest.Payment, check)
 }
 
-// AddIdentityCheckOf is like [Client.AddIdentityCheck], but takes the subjects and the ledger size
+// AddIdentityCheckOf is like [Client.AddIdentityCheck], but takes the subjects, the payment and the ledger size
 // from a recorded decision.
 func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	check.Size = d.Answer.GetSize()
-	return c.addIdentityCheck(ctx, d.Subjects, check)
+	return c.addIdentityCheck(ctx, d.Subjects, d.Payment, check)
 }
 
-func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
+	if !hasPayersDevice(subjects) { // nodes of earlier releases refuse these fields
+		in.TransactionId, in.Amount = payment.GetTransactionId(), payment.GetAmount()
+	}
 	if check.Passed {
 		in.Result = "passed"
 	}
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.IdentityCheckResponse, error) {
 		return apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, in)
+	})
+}
+
+func hasPayersDevice(subjects []*apiv1.Subject) bool {
+	return slices.ContainsFunc(subjects, func(s *apiv1.Subject) bool {
+		return s.Kind == risk.KindDevice.String() && s.Role != risk.RolePayee.String()
 	})
 }

@@ -21,13 +21,14 @@ type answerView struct {
 	Rules   []ruleView
 	Exits   []exitView
 	Device  bool   // the check named a device
+	AtPlace bool   // it named no device, but one payment at a terminal or in a store
 	Braked  string // names rules that ran as in the previous rule set; or empty
 }
 
-// CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the check named
-// the payer's device. So the result of the identity check can be recorded for the device.
+// CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the result can be
+// recorded: for the payer's device, or for this one payment.
 func (a *answerView) CanRecordIdentityCheck() bool {
-	return a.Advice == risk.StepUp.String() && a.Device
+	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
 }
 
 type reasonView struct {

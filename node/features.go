@@ -101,7 +101,7 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.answers.Archive != nil {
-		f.answers.Archive.OnFinding = newSignRecorder(n.checker.Dynamics())
+		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
 	}
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
 	if err = f.trials.OpenNetwork(f.shared, f.inbox); err != nil {

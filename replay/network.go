@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -49,6 +50,9 @@ type identifier struct {
 }
 
 const day = int64(24 * time.Hour / time.Millisecond)
+
+// currency is the currency of all payments.
+const currency = "EUR"
 
 // found begins a network of some institutions, with a rule set in force.
 func found(at int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
@@ -229,18 +233,24 @@ func (n *network) token(kind risk.Kind, number uint32) (risk.Asked, error) {
 	return asked, err
 }
 
-// recordOutcome tells the institution's node how the payment ended that it was asked about last.
-func (m *member) recordOutcome(p *Payment) {
-	for i := range m.query.Subjects {
-		m.checker.Dynamics().RecordOutcome(&m.query.Subjects[i], p.At, p.Fraud)
+// recordEnd tells the node of the customer's institution how a payment has ended.
+func (n *network) recordEnd(m *member, l loss) error {
+	end := blame.EndedWell
+	if l.Fraud {
+		end = blame.EndedAsFraud
 	}
-}
-
-// recordLateFraud tells the institution's node that an earlier payment was fraud.
-func (n *network) recordLateFraud(m *member, p *Payment) error {
-	customer, err := n.token(risk.KindAccount, p.Customer)
-	m.checker.Dynamics().RecordOutcome(&check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.Asked{customer}}, p.At, true)
-	return err
+	customer, err := n.token(risk.KindAccount, l.Customer)
+	if err != nil {
+		return err
+	}
+	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.Asked{customer}}
+	if isSign := blame.IsSign(l.stop, end); isSign != blame.IsSign(l.stop, blame.EndUnknown) {
+		m.checker.Dynamics().ChangeSign(payer, l.At, isSign)
+	}
+	if l.Fraud && l.hasPassed {
+		m.checker.Dynamics().ChangeFraud(payer, check.PassedPayment{At: l.At, Amount: l.Amount, Currency: currency}, true)
+	}
+	return nil
 }
 
 // ask checks a payment at the node of the customer's institution.
@@ -255,7 +265,7 @@ func (n *network) ask(m *member, p *Payment) (*risk.Verdict, error) {
 		return nil, err
 	}
 	q := &m.query
-	q.Payment = risk.Payment{Time: p.At, Amount: p.Amount, Currency: "EUR", Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
+	q.Payment = risk.Payment{Time: p.At, Amount: p.Amount, Currency: currency, Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
 	if cap(q.Subjects) == 0 {
 		q.Subjects = []check.Subject{{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: make([]risk.Asked, 1)},
 			{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: make([]risk.Asked, 1)}}

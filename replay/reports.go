@@ -12,7 +12,9 @@ import (
 // loss is a fraud that its institution does not know of yet.
 type loss struct {
 	*Payment
-	unusual bool // the amount was unusual for the customer
+	unusual   bool // the amount was unusual for the customer
+	stop      blame.Stop
+	hasPassed bool // the payment was not stopped
 }
 
 // reporter reports a fraud when its institution learns of it.

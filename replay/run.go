@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -244,7 +246,7 @@ func (pl *play) endDay(n *network, at int64) error {
 // recordOutcome passes the answer to the desk. Known is set if the institution knows the outcome at once. It has reported the
 // payment then, if it is a fraud.
 func (pl *play) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
-	l.Payment = p
+	l.Payment, l.hasPassed = p, v.Advice <= risk.Observe
 	if pl.desk == nil {
 		return l, false, nil
 	}
@@ -254,8 +256,10 @@ func (pl *play) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict
 		learned += pl.options.Delay.Milliseconds()
 	}
 	pl.desk.recordStopped(m, p, v, learned)
-	if known && !(p.Fraud && stoppedByListing(v)) {
-		m.recordOutcome(p)
+	if l.stop = stopOf(m.checker, v); known {
+		if err := n.recordEnd(m, l); err != nil {
+			return l, known, err
+		}
 	}
 	if l.unusual, err = pl.desk.recordAnswer(n, m, p, v, known && !p.Fraud); err == nil && known && p.Fraud {
 		err = pl.reports(n, m, l)
@@ -263,10 +267,15 @@ func (pl *play) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict
 	return l, known, err
 }
 
-// stoppedByListing reports whether reports about a place have stopped the payment. If it was fraud, the place is to blame,
-// and not the card.
-func stoppedByListing(v *risk.Verdict) bool {
-	return slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == "" && r.Advice > risk.Observe })
+// stopOf returns why a verdict has stopped its payment.
+func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
+	for i := range v.Reasons {
+		if r := &v.Reasons[i]; r.Advice > risk.Observe {
+			stop.ByListing = stop.ByListing || r.Rule == ""
+			stop.ForAmount = stop.ForAmount || checker.IsAmountRule(r.Rule)
+		}
+	}
+	return stop
 }
 
 // learn is the moment in which an institution hears of a fraud.
@@ -274,7 +283,7 @@ func (pl *play) learn(n *network, l loss, delay int64) error {
 	n.now = max(n.now, l.At+delay)
 	m := n.members[l.Customer%pl.options.Institutions]
 	if pl.desk != nil {
-		if err := n.recordLateFraud(m, l.Payment); err != nil {
+		if err := n.recordEnd(m, l); err != nil {
 			return err
 		}
 	}

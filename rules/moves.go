@@ -61,8 +61,8 @@ const firstWithSigns = 8
 // addSigns adds the fact about signs that the payer's card is stolen.
 func (t *table) addSigns(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", about: roleBit(risk.RolePayer), presence: true, moves: true, signs: true, protocol: firstWithSigns,
-		doc: "number of the last 7 days on which a payment was stopped for its amount and not cleared, or proved to be fraud where no listing had stopped it, of the payer",
-		zh:  "近7天内有可疑交易的天数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈）", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
+		doc: "payments of the last 7 days that were stopped for their amount and not cleared, or proved to be fraud where no listing had stopped them; two of each day count at most",
+		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
 }
 
 // Wants describes which velocity the rules of a program read, and whether they read products. It

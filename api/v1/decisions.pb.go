@@ -195,8 +195,8 @@ type Facts struct {
 	HabitMean     int64   `protobuf:"varint,21,opt,name=habit_mean,json=habitMean,proto3" json:"habit_mean,omitempty"`
 	HabitSpread   int64   `protobuf:"varint,22,opt,name=habit_spread,json=habitSpread,proto3" json:"habit_spread,omitempty"`
 	Excess        int64   `protobuf:"varint,23,opt,name=excess,proto3" json:"excess,omitempty"`
-	// Days of the last 7 with a sign that somebody else has the payer's card.
-	SignDays      int64 `protobuf:"varint,24,opt,name=sign_days,json=signDays,proto3" json:"sign_days,omitempty"`
+	// Payments of the last 7 days that suggest that somebody else has the payer's card.
+	Signs         int64 `protobuf:"varint,24,opt,name=signs,proto3" json:"signs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,9 +392,9 @@ func (x *Facts) GetExcess() int64 {
 	return 0
 }
 
-func (x *Facts) GetSignDays() int64 {
+func (x *Facts) GetSigns() int64 {
 	if x != nil {
-		return x.SignDays
+		return x.Signs
 	}
 	return 0
 }
@@ -1159,7 +1159,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\boutcomes\x18\n" +
 	" \x03(\v2\x1a.risknet.v1.PaymentOutcomeR\boutcomes\x12\x1a\n" +
 	"\bproducts\x18\v \x01(\tR\bproducts\x12&\n" +
-	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\"\xf2\x04\n" +
+	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\"\xeb\x04\n" +
 	"\x05Facts\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12\x18\n" +
@@ -1187,8 +1187,8 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"habit_mean\x18\x15 \x01(\x03R\thabitMean\x12!\n" +
 	"\fhabit_spread\x18\x16 \x01(\x03R\vhabitSpread\x12\x16\n" +
-	"\x06excess\x18\x17 \x01(\x03R\x06excess\x12\x1b\n" +
-	"\tsign_days\x18\x18 \x01(\x03R\bsignDays\"\x8a\x02\n" +
+	"\x06excess\x18\x17 \x01(\x03R\x06excess\x12\x14\n" +
+	"\x05signs\x18\x18 \x01(\x03R\x05signs\"\x8a\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +

@@ -187,8 +187,8 @@ func (m *Facts) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if m.SignDays != 0 {
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SignDays))
+	if m.Signs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Signs))
 		i--
 		dAtA[i] = 0x1
 		i--
@@ -1241,8 +1241,8 @@ func (m *Facts) SizeVT() (n int) {
 	if m.Excess != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Excess))
 	}
-	if m.SignDays != 0 {
-		n += 2 + protohelpers.SizeOfVarint(uint64(m.SignDays))
+	if m.Signs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Signs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2685,9 +2685,9 @@ func (m *Facts) UnmarshalVT(dAtA []byte) error {
 			}
 		case 24:
 			if wireType != 0 {
-				return fmt.Errorf("proto: wrong wireType = %d for field SignDays", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field Signs", wireType)
 			}
-			m.SignDays = 0
+			m.Signs = 0
 			for shift := uint(0); ; shift += 7 {
 				if shift >= 64 {
 					return protohelpers.ErrIntOverflow
@@ -2697,7 +2697,7 @@ func (m *Facts) UnmarshalVT(dAtA []byte) error {
 				}
 				b := dAtA[iNdEx]
 				iNdEx++
-				m.SignDays |= int64(b&0x7F) << shift
+				m.Signs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

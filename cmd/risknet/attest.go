@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -23,6 +24,7 @@ type attestOptions struct {
 	subjects             []string
 	hours                int
 	size                 uint64
+	transaction, amount  string
 	next, note           string
 	file, rejects        string
 	table                *tableFlags
@@ -38,19 +40,26 @@ institutions do not know of it. Name the device, and each identifier of the paye
 payments contain. Stricter advice stays, and newer listings or old data can still lead to
 step_up. If a later check fails, the earlier one is no longer valid.
 
+A payer who pays with a card at a terminal or in a store has no device. Name the terminal or the
+store instead, and the payment with --transaction-id and --amount. The identity check is then
+valid for this one payment.
+
 A merchant that has failed an inspection (数字化巡检) is on the network's watch list until 30
 days after its next inspection. If it passes that one, this listing ends, but no other
 listing of the merchant. A file of inspections is CSV, XLSX or NDJSON with columns for
 merchant, result, next (the day of the next inspection) and note. Sending the same result
 again changes nothing.`,
 		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964e6c998dee827110c --hours 12\n" +
+			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000\n" +
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
 			"  risknet attest add --inspection passed --subject merchant=0102/4711\n" +
 			"  risknet attest add --file inspections.csv",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
 	flags.StringVar(&o.identity, "identity", "", "`result` of an identity check: passed or failed")
-	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
+	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device, terminal or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
+	flags.StringVar(&o.transaction, "transaction-id", "", "`id` of the payment at a terminal or in a store for which the payer was identified")
+	flags.StringVar(&o.amount, "amount", "", "`amount` of this payment, in minor units of the currency: 1 yuan is 100")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
 	flags.Uint64Var(&o.size, "size", 0, "ledger size in the answer that advised step_up (default: the present size); later listings can lead to step_up again")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
@@ -84,9 +93,9 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 		return usagef("identity: give exactly one of --identity passed|failed, --inspection passed|failed and a --file of inspections")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
-		{"identity", o.identity, "subject hours size"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
+		{"identity", o.identity, "subject hours size transaction-id amount"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
 	} {
-		for _, flag := range strings.Fields("subject hours size next note column format sheet zone rejects strict") {
+		for _, flag := range strings.Fields("subject hours size transaction-id amount next note column format sheet zone rejects strict") {
 			if mode.value != "" && cmd.Flags().Changed(flag) && !slices.Contains(strings.Fields(mode.flags), flag) {
 				return usagef("%s: cannot be used with --%s; leave it out", flag, mode.kind)
 			}
@@ -117,18 +126,9 @@ func addIdentity(cmd *cobra.Command, o *attestOptions) error {
 	if o.hours < 1 || o.hours > 24 {
 		return usagef("hours: must be 1 to 24, not %d; an identity check is valid for a day at most", o.hours)
 	}
-	question := &client.Question{}
-	for _, text := range o.subjects {
-		field, value, ok := strings.Cut(text, "=")
-		if !ok || value == "" || !isSubject(field) {
-			return bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; write for example payer.phone=13800138000", field)
-		}
-		if err := question.Set(field, value); err != nil {
-			return usageError{err}
-		}
-	}
-	if len(o.subjects) == 0 {
-		return bilingualUsage("请用 --subject 指定付款人和设备", "subject: is missing; name the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
+	question, err := o.question()
+	if err != nil {
+		return err
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		answer, err := c.AddIdentityCheck(cmd.Context(), question, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.size})
@@ -138,15 +138,42 @@ func addIdentity(cmd *cobra.Command, o *attestOptions) error {
 		out := identityJSON{Changed: answer.Changed, ExpiresAt: timeText(answer.ExpiresAtMs)}
 		return emit(cmd, out, func(w io.Writer) {
 			switch {
+			case passed && o.transaction != "":
+				fmt.Fprintf(w, inLocale("this payer needs no other identity check for this payment until %s\n", "该付款人就本笔交易无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
 			case passed:
 				fmt.Fprintf(w, inLocale("this payer needs no other identity check on this device until %s\n", "该付款人在该设备上无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
 			case answer.Changed:
 				fmt.Fprintln(w, inLocale("the earlier identity check is no longer valid: this payer needs a new one", "先前的核身结果已失效：该付款人需重新核身"))
 			default:
-				fmt.Fprintln(w, inLocale("nothing has changed: there was no valid identity check of this payer on this device", "无变化：该付款人在该设备上没有有效的核身结果"))
+				fmt.Fprintln(w, inLocale("nothing has changed: there was no valid identity check of this payer on this device or for this payment", "无变化：该付款人在该设备上或就本笔交易没有有效的核身结果"))
 			}
 		})
 	})
+}
+
+// question returns the subjects and the payment of an identity check.
+func (o *attestOptions) question() (*client.Question, error) {
+	if len(o.subjects) == 0 {
+		return nil, bilingualUsage("请用 --subject 指定付款人和设备", "subject: is missing; name the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
+	}
+	question := &client.Question{}
+	for _, text := range o.subjects {
+		field, value, ok := strings.Cut(text, "=")
+		if !ok || value == "" || !isSubject(field) {
+			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; write for example payer.phone=13800138000", field)
+		}
+		if (field == "device" || field == "payer.device") && o.transaction+o.amount != "" {
+			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id 和 --amount",
+				"transaction-id: an identity check on a device is valid for all payments there; leave out --transaction-id and --amount")
+		}
+		if err := question.Set(field, value); err != nil {
+			return nil, usageError{err}
+		}
+	}
+	if err := cmp.Or(question.Set("transaction_id", o.transaction), question.Set("amount", o.amount)); err != nil {
+		return nil, usageError{err}
+	}
+	return question, nil
 }
 
 // isSubject reports whether a field names a subject: as KIND, such as device, or as ROLE.KIND, such

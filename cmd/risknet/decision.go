@@ -90,7 +90,7 @@ func decisionOf(d *apiv1.Decision) decisionJSON {
 func factsOf(f *apiv1.Facts) map[string]any {
 	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
-		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.SignDays}
+		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs}
 	for name, counts := range map[string][]int64{"count_": f.Count, "amount_": f.Amount, "parties_": f.Parties} {
 		for i, n := range counts[:min(len(counts), rules.Windows)] {
 			facts[name+rules.WindowNames[i]] = n

@@ -29,10 +29,11 @@ where payments of your customers end well again. Tells the network so. When as m
 institutions have said it as the policy asks for (rest), the case rests: payments there are not
 stopped until the next fraud is reported.
 
-A payment ended well if its outcome is confirmed_good. It also did if it was approved, and nobody
-disputed it within the time in which you learn of nine tenths of your frauds. So record the
-outcomes first (see decision outcome). The payer must have ten earlier payments, and must have
-paid at least half of his mean amount. The network learns no payment and no number of payments.
+A payment ended well if it passed after an identity check (see attest add), or if its outcome is
+confirmed_good. It also did if it was approved, and nobody disputed it within the time in which
+you learn of nine tenths of your frauds. So record the outcomes first (see decision outcome). The
+payer must have ten earlier payments, and must have paid at least half of his mean amount. The
+network learns no payment and no number of payments.
 
 Run the command every night. To say the same again changes nothing.`,
 		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}

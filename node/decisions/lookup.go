@@ -23,7 +23,7 @@ type Archive struct {
 	// namesPerson reports whether a text contains the phone, card or another number of a person.
 	namesPerson func(string) bool
 	// OnFinding is called if an outcome is a finding about a payment, such as confirmed_fraud, and not only
-	// the result of its authorization. It may be nil.
+	// the result of its authorization. D is the last answer about the payment, without this outcome. OnFinding may be nil.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice

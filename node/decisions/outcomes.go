@@ -143,13 +143,25 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 		if !a.recordOutcome(d, o) {
 			return count, errors.New("result: this node cannot store it now; make sure that its disk has space, and report the result again")
 		}
-		latest := d.Found() // the last finding before o
-		if a.OnFinding != nil && !apiv1.EndsAuthorization(o.Result) && (latest == nil || o.AtMs == 0 || o.AtMs >= latest.AtMs) {
-			a.OnFinding(d, o.Result)
-		}
 		count++
 	}
+	if count == 0 || a.OnFinding == nil || apiv1.EndsAuthorization(o.Result) {
+		return count, nil
+	}
+	// Rules count a payment once, by the last answer before its authorization.
+	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(timeBeforeEnd(a), timeBeforeEnd(b)) })
+	if earlier := last.Found(); earlier == nil || o.AtMs == 0 || o.AtMs >= earlier.AtMs {
+		a.OnFinding(last, o.Result)
+	}
 	return count, nil
+}
+
+// timeBeforeEnd returns the time of an answer, or zero if it was given after the payment.
+func timeBeforeEnd(d *apiv1.Decision) int64 {
+	if d.Payment.GetPhase() == risk.PhasePost.String() {
+		return 0
+	}
+	return d.AtMs
 }
 
 // validateOutcome returns an error if an outcome has an invalid field.

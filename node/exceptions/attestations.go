@@ -10,7 +10,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
 )
 
 // Payers selects the payer and the device from the subjects in a request. The service that answers checks
@@ -33,9 +35,9 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, m *apiv1.Ide
 	if err != nil {
 		return nil, err
 	}
-	keys := check.IdentityKeys(caller.Institution, payer)
-	if len(keys) == 0 {
-		return nil, status.Error(codes.InvalidArgument, describeMissing(payer))
+	keys, err := keysOf(caller.Institution, payer, m)
+	if err != nil {
+		return nil, err
 	}
 	size := checks.checker.Load().Head.Size
 	if size == 0 {
@@ -57,6 +59,25 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, m *apiv1.Ide
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expires}, nil
 }
 
+// keysOf returns the keys under which an identity check is stored: for the payer's device, or for one payment at a
+// terminal or a store.
+func keysOf(institution string, payer []check.Subject, m *apiv1.IdentityCheck) ([]check.IdentityKey, error) {
+	keys := check.IdentityKeys(institution, payer)
+	if slices.ContainsFunc(payer, func(s check.Subject) bool { return s.IsPlace() }) {
+		if serving.UsableTransactionID(m.TransactionId) == "" {
+			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or names no payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id and its amount")
+		}
+		if m.Amount <= 0 {
+			return nil, status.Error(codes.InvalidArgument, "amount: must be above 0; give the amount of the payment for which the payer was identified")
+		}
+		keys = check.PaymentKeys(institution, payer, &risk.Payment{TransactionID: m.TransactionId, Amount: m.Amount})
+	}
+	if len(keys) == 0 {
+		return nil, status.Error(codes.InvalidArgument, describeMissing(payer))
+	}
+	return keys, nil
+}
+
 // expiryOf returns the time until which a successful identity check is valid. It returns zero for a failed identity
 // check.
 func (checks *IdentityChecks) expiryOf(m *apiv1.IdentityCheck) (int64, error) {
@@ -75,13 +96,13 @@ func (checks *IdentityChecks) expiryOf(m *apiv1.IdentityCheck) (int64, error) {
 
 // describeMissing returns the error text for subjects that do not identify both a payer and a device.
 func describeMissing(payer []check.Subject) string {
-	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() }
+	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() || s.IsPlace() }
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
 	case slices.ContainsFunc(payer, isPlaceholder):
 		return "subjects: the payer or the device is a placeholder, such as unknown; give its real identifier"
 	case !slices.ContainsFunc(payer, isDevice):
-		return "subjects: name no device; an identity check is valid only on the device on which it was made"
+		return "subjects: name no device; an identity check is valid only on the device on which it was made, or for one payment at a terminal or a store"
 	}
 	return "subjects: name no payer; give the phone, card, account, wallet, e-mail address or identity, with the role payer"
 }

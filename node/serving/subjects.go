@@ -11,7 +11,8 @@ import (
 )
 
 // Payer returns the subjects in a list that identify the payer or the payer's device, with their tokens (keyed hashes).
-// If an identifier cannot be read, it returns an error. A placeholder such as "null" gets no tokens.
+// If the list has no device, Payer returns its terminals and stores instead. If an identifier cannot be read, it returns an
+// error. A placeholder such as "null" gets no tokens.
 func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: list}).MarshalVT()
 	if err != nil {
@@ -26,10 +27,15 @@ func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]chec
 	}
 	keys, payer := s.keys.Current(), []check.Subject{}
 	scratch.decoded.scopesVersion = keys.ScopesVersion // so that tokensOf accepts the tokens
+	hasDevice := false
+	for i := range scratch.decoded.subjects {
+		subject := check.Subject{Kind: scratch.decoded.subjects[i].kind, Role: scratch.decoded.subjects[i].role}
+		hasDevice = hasDevice || subject.IsPayersDevice()
+	}
 	for i := range scratch.decoded.subjects {
 		requested := &scratch.decoded.subjects[i]
 		subject := check.Subject{Kind: requested.kind, Role: requested.role}
-		if !subject.IsPayer() && !subject.IsPayersDevice() {
+		if !subject.IsPayer() && !subject.IsPayersDevice() && (hasDevice || !subject.IsPlace()) {
 			continue
 		}
 		subject.Asked, err = s.tokensOf(scratch, requested, keys)

@@ -80,7 +80,7 @@ func decodeFacts(m *apiv1.Facts, facts *rules.About) {
 	copy(facts.Moves.Amount[:], m.Amount)
 	copy(facts.Moves.Parties[:], m.Parties)
 	facts.Moves.Payments, facts.Moves.Mean, facts.Moves.Spread, facts.Moves.Excess = m.HabitPayments, m.HabitMean, m.HabitSpread, m.Excess
-	facts.Moves.Signs = m.SignDays
+	facts.Moves.Signs = m.Signs
 }
 
 // parseAdvice returns the advice with a name, or zero for an empty name.

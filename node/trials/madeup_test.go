@@ -71,7 +71,7 @@ func (m *paymentMaker) riskyPayment() *apiv1.Decision {
 	})
 	d.ProductsInUse = m.random.IntN(8) == 0
 	if m.random.IntN(4) == 0 {
-		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: 30, HabitMean: 8_000, HabitSpread: 8_000, Excess: 500, SignDays: 1}}
+		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: 30, HabitMean: 8_000, HabitSpread: 8_000, Excess: 500, Signs: 1}}
 		return d
 	}
 	about := m.pick(0, "payee", "payer", "phone", "ip", "wallet", "agent", "terminal")
