@@ -103,5 +103,8 @@ func factHeading(g rules.FactGroup) string {
 	}
 	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
 	first := slices.IndexFunc(g.Subjects, isKind)
+	if first < 0 {
+		return "SUBJECT is " + strings.Join(g.Subjects, ", ")
+	}
 	return fmt.Sprintf("SUBJECT is %s, or a kind: %s", strings.Join(g.Subjects[:first], ", "), strings.Join(g.Subjects[first:], ", "))
 }
