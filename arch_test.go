@@ -92,6 +92,7 @@ var rooms = map[string][]string{
 	"bench/peers":       {"risk", "check", "client"},
 	"bench/growth":      {"consensus", "node"},
 	"bench/night":       {},
+	"bench/busy":        {"client", "risk", "store"},
 	"bench/pages":       {},
 	"docs":              {},
 	"examples":          {},

@@ -96,6 +96,12 @@ func (j *Journal) SearchToken(ctx context.Context, k Key, examine Examine) error
 	return j.inParts(ctx, prefix, tokenKey(k, 0), examine)
 }
 
+// NoteIDs returns the id of the oldest note, and the id that the next note will get. Some ids in between have no note.
+func (j *Journal) NoteIDs() (first, next uint64) {
+	c := j.counts.Load()
+	return c.FirstNote, c.NextNote
+}
+
 // SearchAll examines every note.
 func (j *Journal) SearchAll(ctx context.Context, examine Examine) error {
 	return j.inParts(ctx, []byte{prefixNote}, numbered(prefixNote, 0), examine)

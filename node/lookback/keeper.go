@@ -6,6 +6,7 @@
 // - keeper.go: checks put their notes into a queue and never wait, and the keeper writes them
 // - search.go: the applying goroutine puts the tokens that changed into the backlog and never waits
 // either, and the keeper searches the journal for them
+// - pace.go: the search pauses while an import is applied, and lets single reports go first
 // - stopped.go: after rules have changed, payments that they had stopped are answered again
 // - paid.go: finds the subjects that were in earlier payments
 // - alerts.go: the institution reads its alerts

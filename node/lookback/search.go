@@ -2,6 +2,7 @@ package lookback
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +22,9 @@ type backlog struct {
 	examineAll bool          // too much has changed, so examine all notes
 	size       uint64        // of the ledger after the last change in the backlog
 	wake       chan struct{} // capacity 1; wakes searchChanges
+
+	urgent   map[store.Key]struct{} // tokens of single reports; see pace.go
+	importAt time.Time              // when the last transaction of an import was applied
 }
 
 // maxBacklog is the maximum number of tokens that are searched for one after the other. For more
@@ -63,6 +67,9 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 	defer b.mu.Unlock()
 	keys, examineAll = b.keys, b.examineAll
 	b.keys, b.examineAll = nil, false
+	if !examineAll && len(keys) <= tokensPerStep {
+		b.urgent = nil // the first step has them all
+	}
 	return keys, examineAll, b.size
 }
 
@@ -70,6 +77,7 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 // end of a protection can change the advice of its subject's listings.
 func (k *Keeper) Absorb(transaction *store.Cut) {
 	if k != nil {
+		k.backlog.classify(transaction, k.Now())
 		k.backlog.add(transaction.Head.Size, transaction.PolicyChanged || transaction.ProtectionsChanged, transaction.Linked, transaction.Unlinked)
 	}
 }
@@ -134,12 +142,12 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 // Alerts that were made already are not repeated.
 func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examineAll bool, size uint64, examine store.Examine) error {
 	if examineAll {
-		if err := k.journal.SearchAll(ctx, examine); err != nil {
+		if err := k.searchAll(ctx, examine); err != nil {
 			return err
 		}
 	}
-	for key := range keys {
-		if err := k.journal.SearchToken(ctx, key, examine); err != nil {
+	for part := range slices.Chunk(slices.Collect(maps.Keys(keys)), tokensPerStep) {
+		if err := k.runStep(ctx, examine, func() error { return k.searchTokens(ctx, part, examine) }); err != nil {
 			return err
 		}
 	}

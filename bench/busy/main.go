@@ -1,0 +1,129 @@
+// Command busy measures how far a busy node falls behind while another institution imports a long list. The node has
+// answered many payments, and has hold requests for a partner whose node is down. All nodes run on this machine.
+//
+//	go build ./cmd/risknet && go run ./bench/busy ./risknet
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/risknet/risknet/client"
+)
+
+// The institutions, and their nodes in a network of risknet testnet up.
+const (
+	importer              = "member-1"
+	busyMember, busyNode  = "member-2", "n3"
+	partner, partnersNode = "member-3", "n4"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	if err := run(ctx, os.Args[1:], os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, "busy:", err)
+		os.Exit(1)
+	}
+}
+
+// network is a test network, with the files that its institutions read.
+type network struct{ program, dir string }
+
+func run(ctx context.Context, args []string, out io.Writer) (err error) {
+	flags := flag.NewFlagSet("busy", flag.ContinueOnError)
+	addresses := flags.Int("addresses", 1_000_000, "number of addresses in the list, at most 16 million")
+	payments := flags.Int("payments", 1_100_000, "number of payments that the busy node has answered")
+	holds := flags.Int("holds", 4_000, "number of its hold requests that wait for the partner")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	if flags.NArg() != 1 {
+		return errors.New("name one risknet program")
+	}
+	n := &network{program: flags.Arg(0)}
+	if n.dir, err = os.MkdirTemp("", "busy-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(n.dir)
+	defer func() { err = errors.Join(err, n.testnet(context.Background(), "down")) }()
+	if err := n.testnet(ctx, "up", "--nodes", "4"); err != nil {
+		return err
+	}
+	if err := errors.Join(n.answerPayments(ctx, *payments), n.askForHolds(ctx, *holds)); err != nil {
+		return err
+	}
+	return n.measure(ctx, *addresses, out)
+}
+
+// measure imports a list, and asks the busy node for the age of its data until it has the whole list.
+func (n *network) measure(ctx context.Context, addresses int, out io.Writer) error {
+	list, err := n.writeLines("list.txt", "", addresses, func(i int) string { return address(45, i) })
+	if err != nil {
+		return err
+	}
+	profile, err := client.LoadProfile(n.profile(busyMember))
+	if err != nil {
+		return err
+	}
+	busy, err := client.Dial(profile, "")
+	if err != nil {
+		return err
+	}
+	defer busy.Close()
+	question := &client.Question{}
+	if err := question.Set("ip", address(45, addresses-1)); err != nil {
+		return err
+	}
+	start, oldest := time.Now(), time.Duration(0)
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return n.as(ctx, importer, "list", "import", "--kind", "ip", "--yes", list) })
+	group.Go(func() error {
+		for range time.Tick(50 * time.Millisecond) {
+			answer, err := busy.Check(ctx, question)
+			if oldest = max(oldest, time.Duration(answer.GetAgeMs())*time.Millisecond); err != nil || answer.Listed {
+				return err
+			}
+		}
+		return nil
+	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "the import took %.1f s; the data of the busy node was at most %.2f s old\n", time.Since(start).Seconds(), oldest.Seconds())
+	return err
+}
+
+func (n *network) profile(institution string) string {
+	return filepath.Join(n.dir, "net", "profiles", institution+".yaml")
+}
+
+// as runs a command with the profile of an institution.
+func (n *network) as(ctx context.Context, institution string, args ...string) error {
+	return n.risknet(ctx, append(args, "--profile", n.profile(institution))...)
+}
+
+func (n *network) testnet(ctx context.Context, verb string, args ...string) error {
+	return n.risknet(ctx, append([]string{"testnet", verb, "--dir", filepath.Join(n.dir, "net")}, args...)...)
+}
+
+func (n *network) risknet(ctx context.Context, args ...string) error {
+	cmd := exec.CommandContext(ctx, n.program, args...)
+	var errorText bytes.Buffer
+	cmd.Stderr = &errorText
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("%s %v: %w: %s", n.program, args, err, &errorText)
+	}
+	return nil
+}
