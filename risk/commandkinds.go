@@ -61,6 +61,7 @@ const (
 	KindUndo           CommandKind = 35 // take back a reporter's changes to listings
 	KindStageRules     CommandKind = 36 // activate a rule set in stages, or with its own bound
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy
+	KindSetPurposes    CommandKind = 38 // change the purposes of an institution
 )
 
 const commandKindCount = CommandKind(len(commands))
@@ -135,6 +136,7 @@ var commands = [...]commandRow{
 
 	KindStageRules:     {name: "stage_rules", purpose: "move rule sets from stage to stage", chinese: "分阶段启用规则集", params: newParams[StageRules], protocol: 8, authors: hubOnly},
 	KindRollbackPolicy: {name: "rollback_policy", purpose: "bring back the previous policy", chinese: "回退共享策略", params: newParams[RollbackPolicy], protocol: 8, authors: hubOnly},
+	KindSetPurposes:    {name: "set_purposes", purpose: "change an institution's purposes", chinese: "变更机构的数据用途", params: newParams[SetPurposes], protocol: 8, authors: hubOnly, quorum: true},
 }
 
 // newParams returns new, empty fields of a command.

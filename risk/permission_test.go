@@ -128,6 +128,8 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 		return &StageRules{Version: 1, Stage: RulesInShadow}, nil, nil
 	case KindRollbackPolicy:
 		return &RollbackPolicy{From: 1}, nil, nil
+	case KindSetPurposes:
+		return &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}, nil, nil
 	case KindErase:
 		return &Erase{Listings: []ListingID{{Leaf: 1}}}, nil, nil
 	case KindSetClosedDays:
@@ -186,6 +188,7 @@ var whoMay = map[CommandKind][6]Refusal{
 	KindUndo:           {Accepted, NeedsCosigner, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindStageRules:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindRollbackPolicy: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindSetPurposes:    {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 
 	KindSetProducts: {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindPermits:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},

@@ -115,6 +115,8 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 		return &Protect{}
 	case KindRollbackPolicy:
 		return &RollbackPolicy{From: u32()}
+	case KindSetPurposes:
+		return &SetPurposes{Reporter: drawID(t), From: Purpose(u8()), To: Purpose(u8()), Comment: name()}
 	case KindSetPolicy:
 		p := samplePolicy()
 		p.Version, p.Deny, p.Cases = u32(), rapid.Uint16().Draw(t, "deny"), []CaseLife{{rapid.Uint16().Draw(t, "code"), rapid.Uint16().Draw(t, "days")}}

@@ -1,0 +1,68 @@
+package risk
+
+// SetPurposes replaces the purposes for which an institution may use the shared data (数据应用规则).
+// The institution got its first purposes with its admission.
+//
+//	reporter 16 | u8 from | u8 to | text comment
+type SetPurposes struct {
+	Reporter ID
+	// From has the purposes that the author saw. The command is refused if they have changed since.
+	// Otherwise a draft that is signed late could bring back a purpose that was taken away meanwhile.
+	From    Purpose
+	To      Purpose
+	Comment string
+}
+
+// Kind returns [KindSetPurposes].
+func (*SetPurposes) Kind() CommandKind { return KindSetPurposes }
+
+func (p *SetPurposes) appendTo(dst []byte) []byte {
+	return putText(append(append(dst, p.Reporter[:]...), uint8(p.From), uint8(p.To)), p.Comment)
+}
+
+func (p *SetPurposes) read(r *reader) {
+	p.Reporter, p.From, p.To, p.Comment = r.id(), Purpose(r.u8()), Purpose(r.u8()), r.text(MaxNameBytes)
+}
+
+// CanChangePurposes reports whether [SetPurposes] is possible for an institution at this stage.
+func (s Stage) CanChangePurposes() bool {
+	return s == StageSigned || s == StageLive || s == StageQuarantined
+}
+
+// Validate returns the refusal that the network would give for an institution with this role, stage
+// and purposes, or nil. Programs call it before they collect signatures.
+func (p *SetPurposes) Validate(inst *Institution) error {
+	switch {
+	case inst.Role == RoleHub:
+		return refuse(NotPermitted, "reporter", "the hub has all purposes, and they cannot be changed; name another institution")
+	case inst.Stage == StageSuspended || inst.Stage == StageExited:
+		return refuse(Ended, "reporter", "the institution is %s and may not use the shared data at all, so its purposes cannot be changed", inst.Stage)
+	case !inst.Stage.CanChangePurposes():
+		return refuse(BadField, "reporter", "the institution is %s and has no purposes yet; name them with risknet institution advance --to signed", inst.Stage)
+	case !p.To.Valid():
+		return refuse(BadField, "purposes", "at least one must remain, of %s; to end all use of the data, see risknet institution suspend", AllPurposes)
+	case p.To == inst.Purposes:
+		return refuse(NothingToDo, "purposes", "are %s already", inst.Purposes)
+	case p.From != inst.Purposes:
+		return refuse(BadField, "purposes", "were changed to %s after this command was written; decide again with risknet institution purposes", inst.Purposes)
+	case hasControlCharacter(p.Comment):
+		return refuse(BadField, "comment", "must be text on one line")
+	}
+	return nil
+}
+
+func (p *SetPurposes) apply(s *step) error {
+	inst := &Institution{Reporter: p.Reporter}
+	raw, err := s.load(inst.key(), inst.read)
+	switch {
+	case err != nil:
+		return err
+	case raw == nil:
+		return refuse(NotFound, "reporter", "no institution %s; see risknet institution list", p.Reporter)
+	}
+	if err := p.Validate(inst); err != nil {
+		return err
+	}
+	inst.Purposes = p.To
+	return s.save(raw, inst)
+}
