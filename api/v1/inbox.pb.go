@@ -163,6 +163,9 @@ type InboxEntry struct {
 	// rules_braked: rules of a new set run as before, because they stopped too many good payments at nodes of the
 	// institution. members_braked: at the hub, other institutions say the same.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.
+	// purposes_changed: the hub has changed the purposes for which the institution may use the shared data.
+	// auditor_key_new: an auditor has a new sealing key, for which complaints and closed days are encrypted.
+	// partner_suspended, partner_exited, partner_resumed: the hub has changed the stage of another institution.
 	What string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
 	// new, taken or done. What happens to a done one makes it new again.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
@@ -215,13 +218,13 @@ type InboxEntry struct {
 	// import_undone_again or abuse. Of payments_can_go_on, the cause of its alerts; see Alert. Of others undone: the
 	// reports behind the entry were taken back.
 	Reason string `protobuf:"bytes,32,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Whose listings it is about. Empty if they are the institution's own.
+	// Whose listings it is about. Empty if they are the institution's own. Of auditor_key_new: the auditor.
 	Reporter string `protobuf:"bytes,33,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	// The reporter has made these listings with the leaves from undo_from up to undo_to, which is not one of them: that is
 	// what risknet list undo takes back. Both are zero if there is nothing to take back.
 	UndoFrom uint64 `protobuf:"varint,34,opt,name=undo_from,json=undoFrom,proto3" json:"undo_from,omitempty"`
 	UndoTo   uint64 `protobuf:"varint,35,opt,name=undo_to,json=undoTo,proto3" json:"undo_to,omitempty"`
-	// Of payments_stopped and listings_doubted: since when.
+	// Of payments_stopped, listings_doubted and auditor_key_new: since when.
 	SinceMs int64 `protobuf:"varint,36,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// Of payments_stopped: the share of payments that are stopped now, and the highest of an hour before, in hundredths of
 	// a percent. Of word_lost_weight: what the institution's reports count now, and before.
@@ -241,7 +244,13 @@ type InboxEntry struct {
 	// Of rules_braked and members_braked: which rules. Of members_braked, count is the number of institutions.
 	Rules []string `protobuf:"bytes,44,rep,name=rules,proto3" json:"rules,omitempty"`
 	// Of rule_refuses_good_customers: how the payments ended that the rule has refused.
-	Refusals      *Refusals `protobuf:"bytes,45,opt,name=refusals,proto3" json:"refusals,omitempty"`
+	Refusals *Refusals `protobuf:"bytes,45,opt,name=refusals,proto3" json:"refusals,omitempty"`
+	// Of payments_passed: all listings of the payee that came after the payments. The field listing has the one with the
+	// strictest advice. Empty if the entry is about a whole import.
+	Listings []string `protobuf:"bytes,46,rep,name=listings,proto3" json:"listings,omitempty"`
+	// Of purposes_changed: the purposes that are permitted now, and those that were taken away.
+	Purposes      []string `protobuf:"bytes,47,rep,name=purposes,proto3" json:"purposes,omitempty"`
+	EndedPurposes []string `protobuf:"bytes,48,rep,name=ended_purposes,json=endedPurposes,proto3" json:"ended_purposes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -591,6 +600,27 @@ func (x *InboxEntry) GetRefusals() *Refusals {
 	return nil
 }
 
+func (x *InboxEntry) GetListings() []string {
+	if x != nil {
+		return x.Listings
+	}
+	return nil
+}
+
+func (x *InboxEntry) GetPurposes() []string {
+	if x != nil {
+		return x.Purposes
+	}
+	return nil
+}
+
+func (x *InboxEntry) GetEndedPurposes() []string {
+	if x != nil {
+		return x.EndedPurposes
+	}
+	return nil
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -887,7 +917,8 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xb1\t\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x90\n" +
+	"\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -937,7 +968,10 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\tundone_by\x18* \x01(\tR\bundoneBy\x12\x16\n" +
 	"\x06action\x18+ \x01(\tR\x06action\x12\x14\n" +
 	"\x05rules\x18, \x03(\tR\x05rules\x120\n" +
-	"\brefusals\x18- \x01(\v2\x14.risknet.v1.RefusalsR\brefusals\"\x93\x01\n" +
+	"\brefusals\x18- \x01(\v2\x14.risknet.v1.RefusalsR\brefusals\x12\x1a\n" +
+	"\blistings\x18. \x03(\tR\blistings\x12\x1a\n" +
+	"\bpurposes\x18/ \x03(\tR\bpurposes\x12%\n" +
+	"\x0eended_purposes\x180 \x03(\tR\rendedPurposes\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +

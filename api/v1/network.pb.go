@@ -4175,6 +4175,8 @@ type NodeStatusResponse struct {
 	TokenCommitments [][]byte `protobuf:"bytes,30,rep,name=token_commitments,json=tokenCommitments,proto3" json:"token_commitments,omitempty"`
 	// The node does not know its institution's reporting id, and so not whether that is live.
 	ReporterMissing bool `protobuf:"varint,31,opt,name=reporter_missing,json=reporterMissing,proto3" json:"reporter_missing,omitempty"`
+	// suspended or exited, if the node's institution is at one of these stages; otherwise empty.
+	Departure string `protobuf:"bytes,32,opt,name=departure,proto3" json:"departure,omitempty"`
 	// What a person has to see to, as this node knows it: a sentence each. The node's log has
 	// them too.
 	Alarms []string `protobuf:"bytes,60,rep,name=alarms,proto3" json:"alarms,omitempty"`
@@ -4383,6 +4385,13 @@ func (x *NodeStatusResponse) GetReporterMissing() bool {
 		return x.ReporterMissing
 	}
 	return false
+}
+
+func (x *NodeStatusResponse) GetDeparture() string {
+	if x != nil {
+		return x.Departure
+	}
+	return ""
 }
 
 func (x *NodeStatusResponse) GetAlarms() []string {
@@ -5973,7 +5982,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\xfa\x06\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\x98\a\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -5999,7 +6008,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x10applies_protocol\x18\x17 \x01(\rR\x0fappliesProtocol\x12)\n" +
 	"\x10exceptions_alone\x18\x18 \x01(\bR\x0fexceptionsAlone\x12+\n" +
 	"\x11token_commitments\x18\x1e \x03(\fR\x10tokenCommitments\x12)\n" +
-	"\x10reporter_missing\x18\x1f \x01(\bR\x0freporterMissing\x12\x16\n" +
+	"\x10reporter_missing\x18\x1f \x01(\bR\x0freporterMissing\x12\x1c\n" +
+	"\tdeparture\x18  \x01(\tR\tdeparture\x12\x16\n" +
 	"\x06alarms\x18< \x03(\tR\x06alarms\x12\x12\n" +
 	"\x04raft\x18= \x01(\tR\x04raft\x12\x18\n" +
 	"\aprocess\x18> \x01(\tR\aprocess\x12\x16\n" +

@@ -3788,6 +3788,15 @@ func (m *NodeStatusResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0xe2
 		}
 	}
+	if len(m.Departure) > 0 {
+		i -= len(m.Departure)
+		copy(dAtA[i:], m.Departure)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Departure)))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x82
+	}
 	if m.ReporterMissing {
 		i--
 		if m.ReporterMissing {
@@ -6625,6 +6634,10 @@ func (m *NodeStatusResponse) SizeVT() (n int) {
 	}
 	if m.ReporterMissing {
 		n += 3
+	}
+	l = len(m.Departure)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if len(m.Alarms) > 0 {
 		for _, s := range m.Alarms {
@@ -17164,6 +17177,38 @@ func (m *NodeStatusResponse) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.ReporterMissing = bool(v != 0)
+		case 32:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Departure", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Departure = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		case 60:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Alarms", wireType)

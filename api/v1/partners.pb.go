@@ -1434,7 +1434,9 @@ type Partner struct {
 	Received *PartnerRecord `protobuf:"bytes,2,opt,name=received,proto3" json:"received,omitempty"`
 	Sent     *PartnerRecord `protobuf:"bytes,3,opt,name=sent,proto3" json:"sent,omitempty"`
 	// Holds that it gets without a person, by currency.
-	Acceptances   []*Acceptance `protobuf:"bytes,4,rep,name=acceptances,proto3" json:"acceptances,omitempty"`
+	Acceptances []*Acceptance `protobuf:"bytes,4,rep,name=acceptances,proto3" json:"acceptances,omitempty"`
+	// suspended or exited, if a node of the partner has said so. An answer to a request may then never come.
+	Departure     string `protobuf:"bytes,5,opt,name=departure,proto3" json:"departure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1495,6 +1497,13 @@ func (x *Partner) GetAcceptances() []*Acceptance {
 		return x.Acceptances
 	}
 	return nil
+}
+
+func (x *Partner) GetDeparture() string {
+	if x != nil {
+		return x.Departure
+	}
+	return ""
 }
 
 // PartnerRecord says how requests have ended.
@@ -2724,12 +2733,13 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"\x15\n" +
 	"\x13ListPartnersRequest\"G\n" +
 	"\x14ListPartnersResponse\x12/\n" +
-	"\bpartners\x18\x01 \x03(\v2\x13.risknet.v1.PartnerR\bpartners\"\xcb\x01\n" +
+	"\bpartners\x18\x01 \x03(\v2\x13.risknet.v1.PartnerR\bpartners\"\xe9\x01\n" +
 	"\aPartner\x12 \n" +
 	"\vinstitution\x18\x01 \x01(\tR\vinstitution\x125\n" +
 	"\breceived\x18\x02 \x01(\v2\x19.risknet.v1.PartnerRecordR\breceived\x12-\n" +
 	"\x04sent\x18\x03 \x01(\v2\x19.risknet.v1.PartnerRecordR\x04sent\x128\n" +
-	"\vacceptances\x18\x04 \x03(\v2\x16.risknet.v1.AcceptanceR\vacceptances\"\xd6\x02\n" +
+	"\vacceptances\x18\x04 \x03(\v2\x16.risknet.v1.AcceptanceR\vacceptances\x12\x1c\n" +
+	"\tdeparture\x18\x05 \x01(\tR\tdeparture\"\xd6\x02\n" +
 	"\rPartnerRecord\x12\x14\n" +
 	"\x05holds\x18\x01 \x01(\rR\x05holds\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\rR\x04open\x12\x14\n" +

@@ -1256,6 +1256,13 @@ func (m *Partner) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Departure) > 0 {
+		i -= len(m.Departure)
+		copy(dAtA[i:], m.Departure)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Departure)))
+		i--
+		dAtA[i] = 0x2a
+	}
 	if len(m.Acceptances) > 0 {
 		for iNdEx := len(m.Acceptances) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Acceptances[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -2775,6 +2782,10 @@ func (m *Partner) SizeVT() (n int) {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	l = len(m.Departure)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6757,6 +6768,38 @@ func (m *Partner) UnmarshalVT(dAtA []byte) error {
 			if err := m.Acceptances[len(m.Acceptances)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
+			iNdEx = postIndex
+		case 5:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Departure", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Departure = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
