@@ -18,8 +18,9 @@ type ownInstitution struct {
 	reporter risk.ID // from the configuration; zero if it is not there
 	learned  learnedReporter
 
-	stage serving.Stage
-	left  atomic.Pointer[error] // why it has no part in the network any more
+	stage     serving.Stage
+	left      atomic.Pointer[error] // why it has no part in the network any more
+	leftStage atomic.Uint32         // its stage then; zero while it has not left
 }
 
 // newOwnInstitution reads the reporting id from the configuration or the data directory.
@@ -50,8 +51,10 @@ func (o *ownInstitution) load(s *store.Store) error {
 func (o *ownInstitution) setLeft(inst *risk.Institution) {
 	if inst == nil || inst.Stage != risk.StageSuspended && inst.Stage != risk.StageExited {
 		o.left.Store(nil)
+		o.leftStage.Store(0)
 		return
 	}
+	o.leftStage.Store(uint32(inst.Stage))
 	err := fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub removes the node: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	if inst.Stage == risk.StageSuspended {
 		err = fmt.Errorf("the institution of this node is %s and no longer takes part in the network. For a day, the hub can undo this. After that, it removes the node: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
@@ -63,3 +66,11 @@ func (o *ownInstitution) setLeft(inst *risk.Institution) {
 
 // hasLeft returns why the institution is not part of the network any more, or nil.
 func (o *ownInstitution) hasLeft() error { return loadError(&o.left) }
+
+// departure returns suspended or exited if the institution is at one of these stages, and otherwise an empty text.
+func (o *ownInstitution) departure() string {
+	if stage := risk.Stage(o.leftStage.Load()); stage != 0 {
+		return stage.String()
+	}
+	return ""
+}

@@ -22,7 +22,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
 		ExceptionsLeftBehind: n.features.exceptions.CountOldEpochOnly(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.exceptions.OutdatedAlarm() != nil,
-		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "",
+		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
 		Alarms: n.alarms(), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
 	}
 }

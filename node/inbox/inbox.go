@@ -6,9 +6,12 @@
 // - ledger.go: finds commands in the ledger that concern the institution
 // - imports.go: finds the commands that belong to one import
 // - passedpayments.go: entries for payments whose payee was listed after the payment
+// - payees.go: one such entry for a payee with several listings
 // - releasedpayments.go: one entry for all stopped payments that can go on after a change of rules
 // - undo.go: closes or reopens entries when reports are undone
 // - weight.go: the entry that says that the institution's reports count less in checks than before
+// - datause.go: the entries for changed purposes of the institution, and for new keys of auditors
+// - departures.go: entries for partners that were suspended or have left
 // - unneededexceptions.go: the entry for unneeded exceptions (the institution's own advice about subjects)
 // - listedsubjects.go: one entry for all watched subjects that an import has listed
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers

@@ -20,7 +20,11 @@ import (
 // State has the shared data that the keeper reads to make entries. [store.Store] implements it.
 type State interface {
 	Leaf(index uint64) ([]byte, error)
+	Head() risk.Head
 	Network() (*risk.Network, error)
+	Institution(reporter risk.ID) (*risk.Institution, error)
+	Institutions() ([]*risk.Institution, error)
+	SealingKeys() ([]*risk.SealingKey, error)
 	RulesHead() (risk.RulesHead, error)
 	ReporterOf(risk.ListingID) (string, error)
 	Reputation(reporter risk.ID) (risk.Reputation, error)
@@ -49,6 +53,8 @@ type Keeper struct {
 	alerts     Alerts
 	reporterID func() risk.ID // the institution's reporter id; zero if not known yet
 	wakeSignal chan struct{}  // makes Run fill the inbox now; has capacity 1
+	// membersSignal tells watchDepartures that institutions or nodes have changed. It has capacity 1.
+	membersSignal chan struct{}
 
 	watchedSet      *shared.Set // the subjects that all nodes of the institution watch
 	mu              sync.Mutex
@@ -66,6 +72,7 @@ type Keeper struct {
 	// exceptionsAt is the time when unneededExceptionEvents last counted the unneeded exceptions, in Unix milliseconds.
 	// Only Run uses this field.
 	exceptionsAt int64
+	knownAlerts  alertIndex // only Run uses this field
 }
 
 // OpenKeeper opens the inbox that all nodes of the institution share.
@@ -80,7 +87,8 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 }
 
 func newKeeper(e *env.Env) *Keeper {
-	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
+	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membersSignal: make(chan struct{}, 1),
+		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
 // Absorb records the watched subjects whose listings a transaction has changed. It must be quick, because the node
@@ -101,6 +109,12 @@ func (k *Keeper) Absorb(transaction *store.Cut) {
 	}
 	k.mu.Unlock()
 	k.wakeUp()
+	if transaction.InstitutionsChanged || transaction.NodesChanged {
+		select {
+		case k.membersSignal <- struct{}{}:
+		default: // a signal is pending
+		}
+	}
 }
 
 const (
@@ -116,6 +130,9 @@ const (
 // Run fills the inbox whenever there is something new, until the context ends. After an error, it reads the same data
 // again.
 func (k *Keeper) Run(ctx context.Context) error {
+	var departures sync.WaitGroup
+	departures.Go(func() { k.watchDepartures(ctx) }) // it waits for other nodes, which must not delay other entries
+	defer departures.Wait()
 	tick := time.NewTicker(fillInterval)
 	defer tick.Stop()
 	for {
@@ -143,6 +160,8 @@ func (k *Keeper) fill(ctx context.Context) error {
 	errs := []error{err, k.updateWatched(view, changedSubjects)}
 	weightEvents, err := k.weightEvents(view)
 	errs = append(errs, err, k.putEvents(weightEvents...))
+	keyEvents, err := k.auditorKeyEvents(view)
+	errs = append(errs, err, k.putEvents(keyEvents...))
 	exceptionEvents, err := k.unneededExceptionEvents(view)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)

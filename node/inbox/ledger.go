@@ -49,6 +49,8 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		}
 	case *risk.Undo:
 		return k.undoEvents(command.Author, params, leaf.Outcomes, sizes)
+	case *risk.SetPurposes:
+		return k.purposesEvents(params, sizes), nil
 	case *risk.Permits:
 		return k.productEvents(params.Changes, sizes), nil
 	case *risk.StageRules:

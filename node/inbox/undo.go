@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,7 +9,6 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/importrun"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/store"
 )
 
 // When a report is undone, the entries that were made because of the report are closed if nobody has
@@ -64,6 +64,7 @@ func clearUndone(e *apiv1.InboxEntry) {
 func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcome, sizes ledgerSizes) (events []event, err error) {
 	view, reader, ownID := k.checker.Load(), k.state.Reader(), k.reporterID()
 	var complaints []risk.ID
+	paymentEntries := k.paymentEntriesByListing()
 	changedListings, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(p.Reporter, author)
 	for i, id := range p.Listings {
 		isMadeInRange := p.From <= id.Leaf && id.Leaf < p.To
@@ -101,7 +102,7 @@ func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcom
 				}))
 			}
 		}
-		listingEvents, err := k.closeListingEntries(view, reader, id, undone, sizes)
+		listingEvents, err := k.closeListingEntries(view, id, paymentEntries[id.String()], undone, sizes)
 		if err != nil {
 			return nil, err
 		}
@@ -136,19 +137,17 @@ func stricterAction(action string, measure risk.Advice) string {
 
 // closeListingEntries returns the changes to the entries of an undone listing. One entry is about payments to the
 // listed subject. If the listing is the institution's own, another entry is about the listing itself.
-func (k *Keeper) closeListingEntries(view *check.View, reader *store.Reader, id risk.ListingID, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
-	if entryID := "payments-" + id.String(); k.Get(entryID) != nil {
-		if undone.measure, err = reader.LatestMeasure(view.Version, id, k.reporterID()); err != nil {
+// paymentsID is the id of the first entry; it is empty if no entry names the listing in its field Listings.
+func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
+	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
+		if undone.measure, err = k.state.Reader().LatestMeasure(view.Version, id, k.reporterID()); err != nil {
 			return nil, err
 		}
-		events = append(events, sizes.newEvent(entryID, func(e *apiv1.InboxEntry) bool {
-			if e.What == "payments_cleared" {
-				return false
-			}
-			e.What, e.Advice = "payments_cleared", ""
-			undone.writeTo(e)
-			return closeUnlessActed(e, undone.hasMeasure())
-		}))
+		paymentsEvent, err := k.undonePaymentsEvent(view, entry, id, undone, sizes)
+		if err != nil {
+			return nil, err
+		}
+		events = append(events, paymentsEvent)
 	}
 	if entryID := "report-" + id.String(); k.Get(entryID) != nil {
 		events = append(events, sizes.newEvent(entryID, func(e *apiv1.InboxEntry) bool {
@@ -217,7 +216,7 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, list []
 	return found, isUndone, nil
 }
 
-// changeAfterUndo changes the entry of a subject after a report on the subject was undone, and
+// changeAfterUndo changes the entry of a subject or payee after a report on the subject was undone, and
 // reports whether the entry becomes new. mustAct is true if the entry would become new even
 // without the undo.
 func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) bool {

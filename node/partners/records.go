@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -40,7 +41,8 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 	found := map[string]*apiv1.Partner{}
 	findOrAdd := func(name string) *apiv1.Partner {
 		if found[name] == nil {
-			found[name] = &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{}, Sent: &apiv1.PartnerRecord{}}
+			found[name] = &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{}, Sent: &apiv1.PartnerRecord{},
+				Departure: inbox.DepartureOf(s.Inbox.Get(inbox.PartnerEntryID(name)))}
 		}
 		return found[name]
 	}

@@ -204,6 +204,12 @@ var errOutOfTouch = errors.New("this node has lost touch with the others; ask an
 // which shows that a token has no listing, and from the cache of listed tokens. For the other values it
 // calls [Redis.isListed], which is slower.
 func (r *Redis) lookupMembers(lookups []memberLookup) {
+	if err := r.checks.config.Stage.validatePurpose(risk.PurposeScreening); err != nil { // a lookup cannot name another purpose
+		for i := range lookups {
+			lookups[i].err = err
+		}
+		return
+	}
 	scratch := r.checks.scratch.Get().(*checkScratch)
 	defer r.checks.scratch.Put(scratch)
 	keys, firstToken := r.checks.keys.Current(), 0

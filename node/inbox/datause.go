@@ -1,0 +1,67 @@
+package inbox
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/risk"
+)
+
+// purposesEvents returns an event if the hub has changed the purposes for which this institution may use the shared
+// data.
+func (k *Keeper) purposesEvents(change *risk.SetPurposes, sizes ledgerSizes) []event {
+	if change.Reporter != k.reporterID() {
+		return nil
+	}
+	return []event{sizes.newEvent("purposes", func(e *apiv1.InboxEntry) bool {
+		ended := purposeNames(change.From &^ change.To)
+		if e.State != Done { // nobody has handled the earlier change yet
+			ended = append(ended, e.EndedPurposes...)
+		}
+		e.What, e.Purposes = "purposes_changed", purposeNames(change.To)
+		e.EndedPurposes = slices.DeleteFunc(ended, func(name string) bool { return slices.Contains(e.Purposes, name) })
+		return true
+	})}
+}
+
+func purposeNames(purposes risk.Purpose) []string {
+	if purposes == 0 {
+		return nil
+	}
+	return strings.Split(purposes.String(), "+")
+}
+
+// maxKeyAge is the maximum age of an auditor's key that gets an entry. It must not be longer than KeepDone. Otherwise
+// a closed entry would be deleted and then made again.
+const maxKeyAge = 30 * 24 * time.Hour
+
+// auditorKeyEvents returns an event for each live auditor with a new sealing key. The institution's programs encrypt
+// complaints and closed days for this key. The hub can admit auditors and add signing keys for them, so the institution
+// should ask the auditor whether the key is really its own.
+func (k *Keeper) auditorKeyEvents(view *check.View) (events []event, err error) {
+	keys, err := k.state.SealingKeys()
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		id := "auditor-key-" + key.Reporter.String()
+		if max(k.Now().UnixMilli(), view.Time)-key.Since >= maxKeyAge.Milliseconds() || key.Reporter == k.reporterID() || k.Get(id).GetSinceMs() >= key.Since {
+			continue
+		}
+		owner, err := k.state.Institution(key.Reporter)
+		if err != nil {
+			return nil, err
+		}
+		if owner == nil || owner.Role != risk.RoleAuditor || owner.Stage != risk.StageLive {
+			continue
+		}
+		events = append(events, ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
+			e.What, e.Reporter, e.SinceMs = "auditor_key_new", key.Reporter.String(), key.Since
+			return true
+		}))
+	}
+	return events, nil
+}

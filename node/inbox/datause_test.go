@@ -1,0 +1,61 @@
+package inbox
+
+import (
+	"crypto/ed25519"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/risk"
+)
+
+func TestEntryNamesAllEndedPurposesUntilItIsDone(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	change := func(member int, from, to risk.Purpose, want string) {
+		t.Helper()
+		inbox.Apply(inbox.Hub, &risk.SetPurposes{Reporter: inbox.Members[member].ID, From: from, To: to}, nil, nil)
+		requireNoError(t, inbox.fill(t.Context()))
+		if e := inbox.Get("purposes"); fmt.Sprint(e.GetPurposes(), e.GetEndedPurposes()) != want {
+			t.Errorf("got %v, want %s", e, want)
+		}
+	}
+	change(0, risk.AllPurposes, risk.PurposeAML, "[] []") // of another institution
+	change(1, risk.AllPurposes, risk.PurposeAML|risk.PurposeScreening, "[transaction_screening aml] [onboarding investigation]")
+	change(1, risk.PurposeAML|risk.PurposeScreening, risk.PurposeScreening|risk.PurposeOnboarding, "[onboarding transaction_screening] [aml investigation]")
+	_, err := inbox.Handle("purposes", Done, "Li", "")
+	requireNoError(t, err)
+	change(1, risk.PurposeScreening|risk.PurposeOnboarding, risk.PurposeScreening, "[transaction_screening] [onboarding]")
+}
+
+func TestEachNewKeyOfAnAuditorIsAnnouncedOnce(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	auditor := ledgertest.Author{ID: risk.ID{'c'}, Keys: []ed25519.PrivateKey{ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))}}
+	inbox.Apply(inbox.Hub, &risk.Admit{Reporter: auditor.ID, Role: risk.RoleAuditor, Keys: []risk.PublicKey{auditor.Public(0)}}, nil, nil)
+	countNew := func() int {
+		requireNoError(t, inbox.fill(t.Context()))
+		entries, _ := inbox.After(0, Most, []string{New})
+		return len(entries)
+	}
+	inbox.Apply(inbox.Members[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: make([]byte, 32)}, nil, nil)
+	if countNew() != 0 {
+		t.Error("the key of a member has an entry")
+	}
+	for key := range byte(2) {
+		inbox.At = inbox.At.Add(time.Minute)
+		inbox.Apply(auditor, &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: []byte{key, 31: 0}}, nil, nil)
+		if countNew() != 1 {
+			t.Fatalf("key %d has no new entry", key)
+		}
+		_, err := inbox.Handle("auditor-key-"+auditor.ID.String(), Done, "Li", "")
+		requireNoError(t, err)
+		if countNew() != 0 {
+			t.Errorf("key %d is announced again", key)
+		}
+	}
+	inbox.At = inbox.At.Add(KeepDone + time.Hour)
+	inbox.removeExpired()
+	if countNew() != 0 {
+		t.Error("the key is announced again after its entry has expired")
+	}
+}

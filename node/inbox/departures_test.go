@@ -1,0 +1,91 @@
+package inbox
+
+import (
+	"context"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+)
+
+// fakePartners answers requests for the status of the nodes of two partners, and counts the requests.
+type fakePartners struct {
+	inbox    *testInbox
+	search   departureSearch
+	statuses map[string]*apiv1.NodeStatusResponse // by institution; nil if its node is down
+	requests int
+}
+
+func newFakePartners(t *testing.T) *fakePartners {
+	p := &fakePartners{inbox: newTestInbox(t, acquirerID), statuses: map[string]*apiv1.NodeStatusResponse{}}
+	p.inbox.Nodes = func() ([]*risk.PutNode, error) {
+		return []*risk.PutNode{{Node: risk.ID{2}, Institution: "wallet"}, {Node: risk.ID{3}, Institution: "bank"}}, nil
+	}
+	return p
+}
+
+func (p *fakePartners) ask(_ context.Context, nodes []*risk.PutNode) (answers []*apiv1.NodeStatusResponse) {
+	for _, node := range nodes {
+		answers, p.requests = append(answers, p.statuses[node.Institution]), p.requests+1
+	}
+	return answers
+}
+
+// catchUp makes an institution's node answer with the whole ledger.
+func (p *fakePartners) catchUp(institution, departure string) {
+	p.statuses[institution] = &apiv1.NodeStatusResponse{Size: p.inbox.Store.Head().Size, Departure: departure}
+}
+
+func (p *fakePartners) moveWallet(to risk.Stage) {
+	p.inbox.Apply(p.inbox.Hub, &risk.Advance{Reporter: p.inbox.Members[0].ID, To: to}, nil, nil)
+}
+
+// want continues the search, and verifies the wallet's entry and the number of requests.
+func (p *fakePartners) want(entry string, requests int) {
+	t := p.inbox.t
+	t.Helper()
+	p.requests = 0
+	requireNoError(t, p.inbox.findDepartures(t.Context(), &p.search, p.ask))
+	if got := p.inbox.entryState(PartnerEntryID("wallet")); got != entry || p.requests != requests || p.inbox.Get(PartnerEntryID("bank")) != nil {
+		t.Errorf("%q after %d requests, and %v about the bank; want %q after %d", got, p.requests, p.inbox.Get(PartnerEntryID("bank")), entry, requests)
+	}
+}
+
+func TestSuspendedPartnerIsNamedOnceItsNodeKnows(t *testing.T) {
+	partners := newFakePartners(t)
+	partners.want("", 0)
+	partners.catchUp("wallet", "")
+	partners.moveWallet(risk.StageSuspended)
+	partners.want("", 2) // the wallet's node is behind, and the bank's is down
+	partners.catchUp("wallet", "suspended")
+	partners.want("partner_suspended new", 2)
+	partners.catchUp("bank", "")
+	partners.want("partner_suspended new", 1)
+	partners.want("partner_suspended new", 0)
+
+	_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Done, "Li", "")
+	requireNoError(t, err)
+	partners.search = departureSearch{} // the node restarts
+	partners.want("partner_suspended done", 2)
+	partners.moveWallet(risk.StageExited)
+	partners.catchUp("wallet", "exited")
+	partners.want("partner_exited new", 2)
+}
+
+func TestUndoneSuspensionClosesAnUntouchedEntry(t *testing.T) {
+	for state, want := range map[string]string{New: "partner_resumed done", Taken: "partner_resumed new"} {
+		partners := newFakePartners(t)
+		partners.moveWallet(risk.StageSuspended)
+		partners.catchUp("wallet", "suspended")
+		partners.want("partner_suspended new", 2)
+		if state == Taken {
+			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Taken, "Li", "")
+			requireNoError(t, err)
+		}
+		partners.moveWallet(risk.StageLive)
+		partners.want(want, 0)
+		if departure := DepartureOf(partners.inbox.Get(PartnerEntryID("wallet"))); departure != "" {
+			t.Errorf("the wallet is still %s", departure)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package inbox
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// alertPayments adds an alert about a listing for each payment, and fills the inbox.
+func (inbox *testInbox) alertPayments(what store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
+	inbox.t.Helper()
+	for _, payment := range payments {
+		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: what, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
+	}
+	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
+}
+
+// onlyPaymentsEntry returns the entry about payments, of which there must be exactly one.
+func (inbox *testInbox) onlyPaymentsEntry() *apiv1.InboxEntry {
+	inbox.t.Helper()
+	entries, _ := inbox.After(0, Most, nil)
+	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What != "payments_passed" && e.What != "payments_cleared" })
+	if len(entries) != 1 {
+		inbox.t.Fatalf("the entries about payments are %v; want one", entries)
+	}
+	return entries[0]
+}
+
+func (inbox *testInbox) wantPaymentsEntry(want string) {
+	inbox.t.Helper()
+	e := inbox.onlyPaymentsEntry()
+	if got := fmt.Sprint(inbox.entryState(e.Id), ", ", e.Payments, " payments, ", e.Listing, " of ", e.Listings); got != want {
+		inbox.t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
+	for _, hasRestarted := range []bool{false, true} {
+		t.Run(fmt.Sprint("restart ", hasRestarted), func(t *testing.T) {
+			inbox := newTestInbox(t, acquirerID)
+			first := inbox.Report(inbox.Members[0], 2, phoneToken(0))
+			inbox.alertPayments(store.Listed, first, risk.StepUp, "T-1", "T-2")
+			_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Done, "Li", "")
+			requireNoError(t, err)
+			if hasRestarted {
+				inbox.knownAlerts = alertIndex{}
+			}
+			second := inbox.Report(inbox.Hub, 2, phoneToken(0))
+			inbox.alertPayments(store.Risen, first, risk.HoldFunds, "T-1", "T-2")
+			inbox.alertPayments(store.Listed, second, risk.Deny, "T-1", "T-2", "T-3")
+			inbox.wantPaymentsEntry("payments_passed new, 3 payments, 4.0 of [3.0 4.0]")
+			if e := inbox.onlyPaymentsEntry(); e.Advice != "deny" || risk.Token(e.Token.GetToken()) != phoneToken(0) {
+				t.Errorf("the entry lacks the strictest advice or the payee's token: %v", e)
+			}
+		})
+	}
+}
+
+func TestEntryOfPayeeEndsWithItsLastListing(t *testing.T) {
+	for _, isTaken := range []bool{false, true} {
+		t.Run(fmt.Sprint("taken ", isTaken), func(t *testing.T) {
+			inbox := newTestInbox(t, acquirerID)
+			first, second := inbox.Report(inbox.Members[0], 2, phoneToken(0)), inbox.Report(inbox.Hub, 2, phoneToken(0))
+			inbox.alertPayments(store.Listed, first, risk.Deny, "T-1")
+			inbox.alertPayments(store.Listed, second, risk.StepUp, "T-1")
+			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
+			afterFirst, afterSecond := "payments_passed new", "payments_cleared done undone"
+			if isTaken {
+				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Taken, "Li", "")
+				requireNoError(t, err)
+				afterFirst, afterSecond = "payments_passed new undone", "payments_cleared new undone"
+			}
+			for range 2 { // a repeated undo changes nothing
+				inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, first)
+				inbox.wantPaymentsEntry(afterFirst + ", 1 payments, 4.0 of [4.0]")
+			}
+			inbox.Apply(inbox.Hub, &risk.Undo{Reporter: inbox.Hub.ID, From: second.Leaf, To: second.Leaf + 1, Listings: []risk.ListingID{second}}, nil, nil)
+			requireNoError(t, inbox.fill(t.Context()))
+			inbox.wantPaymentsEntry(afterSecond + ", 1 payments, 4.0 of [4.0]")
+		})
+	}
+}
+
+func TestListingAfterAnEndedOneGetsANewEntry(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	first := inbox.Report(inbox.Members[0], 2, phoneToken(0))
+	inbox.alertPayments(store.Listed, first, risk.Deny, "T-1")
+	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftWithdrawn, first)
+	second := inbox.Report(inbox.Hub, 2, phoneToken(0))
+	inbox.alertPayments(store.Listed, second, risk.Deny, "T-1")
+	if e := inbox.Get("payments-" + second.String()); e.GetPayments() != 1 || len(e.Listings) != 1 {
+		t.Errorf("the entry of the second listing is %v", e)
+	}
+}

@@ -1,0 +1,26 @@
+package serving
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// SISMEMBER names no purpose, so it is for the screening of payments. Without this purpose, the answer is an error and
+// never 0, because 0 lets a payment pass.
+func TestRedisLookupsEndWithThePurposeOfScreening(t *testing.T) {
+	f := newFixture(t)
+	redis := f.redis()
+	for _, purposes := range []risk.Purpose{risk.AllPurposes, risk.PurposeAML, risk.PurposeScreening} {
+		f.config.Stage.Set(&risk.Institution{Stage: risk.StageLive, Purposes: purposes})
+		lookups := []memberLookup{{kind: risk.KindPhone, value: []byte("13800138000")}, {kind: risk.KindPhone, value: []byte("13900139000")}}
+		redis.lookupMembers(lookups)
+		for _, lookup := range lookups {
+			isRefused := lookup.err != nil && strings.HasSuffix(lookup.err.Error(), "risknet institution purposes --add transaction_screening")
+			if isRefused != (purposes == risk.PurposeAML) || !isRefused && lookup.err != nil {
+				t.Errorf("with the purposes %s: %v", purposes, lookup.err)
+			}
+		}
+	}
+}
