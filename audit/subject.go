@@ -37,6 +37,8 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s as %s", p.Reporter, p.Role), ""
 	case *risk.Advance:
 		return phrase("%s to %s", p.Reporter, p.To), p.Comment
+	case *risk.SetPurposes:
+		return phrase("%s for %s, before for %s", p.Reporter, p.To, p.From), p.Comment
 	case *risk.AddKey:
 		return phrase("%s of %s", p.Key.ID().String(), p.Reporter), ""
 	case *risk.RetireKey:

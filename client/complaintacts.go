@@ -19,7 +19,7 @@ func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 
 // PrepareAct prepares an act on a complaint, and encrypts its words (its text and the list of its documents). The
 // words can then be read by the reporter of the listing, the filer of the complaint, the hub, the acting institution,
-// and the institutions of all cosigners, such as an auditor. The result without lists the readers that have no
+// the institutions of all cosigners, and [Sealer.Auditors]. The result without lists the readers that have no
 // sealing key, so they cannot read the words.
 func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words Words) (act Answering, without []string, err error) {
 	act.ComplaintAnswer = answer

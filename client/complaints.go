@@ -226,7 +226,7 @@ func NewSealingKey(file string) (public []byte, err error) {
 
 // errNoSealingKeys names all possible readers. Without a key, the program cannot find out whether
 // this institution is one of them.
-var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub and the institution that filed the complaint can read them")
+var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them")
 
 // sealingKeys reads the private keys of a profile that decrypt words. It leaves out files that
 // cannot be read, and returns an error only if no key is left.

@@ -20,14 +20,17 @@ import (
 // encrypted at a time.
 const MaxReaders = sealed.MaxReaders
 
-// Sealer encrypts the words of complaints for the hub, for the profile's own institution, and for the reporter of a
-// listing.
+// Sealer encrypts the words of complaints for the hub, for the profile's own institution, for the reporter of a
+// listing, and for auditors.
 type Sealer struct {
 	Hub, Own string // reporting ids
 	// Reporters has the reporter of each listing for which the Sealer was made, in the order of the
 	// listings. Refusals has for each listing the reason why the network would refuse a complaint
 	// about it. The reason is empty if the network would accept the complaint.
 	Reporters, Refusals []string
+	// Auditors has the reporting ids of the auditors that can read the words too, at most [MaxComplaintAuditors].
+	// An auditor supervises the hub, so it must be able to read complaints without asking the hub.
+	Auditors []string
 
 	keys map[string][]byte
 }
@@ -58,6 +61,13 @@ func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID
 		return nil, err
 	}
 	s := &Sealer{Hub: network.Hub, Own: node.Profile().Reporter, Reporters: reporters, Refusals: make([]string, len(listings)), keys: keys}
+	if registry, ok := node.(institutionsNode); ok {
+		institutions, err := registry.Institutions(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.Auditors = complaintAuditors(institutions, keys)
+	}
 	if refuser, ok := node.(refusingNode); ok && len(listings) > 0 {
 		refusals, err := refuser.ComplaintRefusals(ctx, listings...)
 		if err != nil {
@@ -74,10 +84,10 @@ func (s *Sealer) Has(reporter string) bool { return s.keys[reporter] != nil }
 // Key returns the sealing key of an institution, or nil.
 func (s *Sealer) Key(reporter string) []byte { return s.keys[reporter] }
 
-// Seal encrypts words for the hub, the own institution and the given readers. The result without lists the readers
-// that have no sealing key.
+// Seal encrypts words for the hub, the own institution, the given readers and the auditors. The result without lists
+// the readers that have no sealing key.
 func (s *Sealer) Seal(w Words, readers ...string) (body risk.Body, without []string, err error) {
-	return Seal(w, s.keys, append([]string{s.Hub, s.Own}, readers...)...)
+	return Seal(w, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
 }
 
 // Objection is a complaint before it is sent, with the receipt for the listed subject. If the

@@ -195,6 +195,9 @@ func (w noticeWriter) describeObjection(list []apiv1.AnswerReason) (lines []stri
 	if instruction := w.choose("Object at the institution that shows you this notice; it passes your objection on.", "请向出示本告知书的机构提出异议，由其转交办理。"); !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)
 	}
+	lines = append(lines, w.choose(
+		"Your statement can be read by the institution that takes it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.",
+		"您的申诉内容可由受理机构、报送机构、清算机构以及对清算机构实施监督的审计机构查看。"))
 	return append(lines, w.choose(
 		fmt.Sprintf("The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Wrong information is removed at once.", risk.AnswerDays, risk.DecisionDays),
 		fmt.Sprintf("报送机构应在 %d 日内答复；如维持原报送信息，由清算机构在其后 %d 日内作出决定。经核实有误的，立即解除。", risk.AnswerDays, risk.DecisionDays)))

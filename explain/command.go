@@ -166,6 +166,8 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 	switch p := command.Params.(type) {
 	case *risk.Admit, *risk.Advance, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
 		e.explainInstitutions(&d, p)
+	case *risk.SetPurposes:
+		e.explainPurposes(&d, p)
 	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetLives, *risk.SetInstitutionCodes:
 		err = e.explainSettings(ctx, &d, p)
 	case *risk.ActivateRules:
@@ -268,7 +270,7 @@ func (e *Explainer) explainAdvance(d *Deed, p *risk.Advance) {
 		d.addEffect("an institution that has left cannot come back", "退出后不能恢复")
 	}
 	if p.Purposes != 0 {
-		d.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, wordList(strings.Split(p.Purposes.String(), "+")))
+		d.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
 	}
 	if p.Comment != "" {
 		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)

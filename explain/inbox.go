@@ -44,6 +44,15 @@ func Entry(e *apiv1.InboxEntry) (list []Text) {
 		list = append(list, explainImport(e))
 	case e.What == "payments_passed" && e.UndoFrom < e.UndoTo:
 		list = append(list, Say("one import has listed all these payees, which may be a mistake; ask its reporter before you act", "这些收款方均来自同一次批量报送，可能有误；采取措施前请先向报送机构核实"))
+	case e.What == "payments_passed" && len(e.Listings) > 1:
+		list = append(list, Say("the payee has %[1]d listings: %[2]s", "该收款方有 %[1]d 条名单记录：%[2]s", len(e.Listings), strings.Join(e.Listings, " ")))
+	case e.What == "purposes_changed":
+		list = append(list, explainPurposesEntry(e))
+	case e.What == "auditor_key_new":
+		list = append(list, Say("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and closed days with it; if you did not expect that, ask the auditor",
+			"审计机构 %[1]s 自 %[2]s 起启用新的加密密钥，可据此查看贵机构此后的申诉、答复和日结数据；如有疑问，请向审计机构核实", e.Reporter, formatUTC(e.SinceMs)))
+	case e.What == "partner_suspended" || e.What == "partner_exited":
+		list = append(list, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))
 	case e.What == "import_hits_payees":
 		kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 		list = append(list, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), time.Now()))

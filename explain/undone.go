@@ -23,12 +23,13 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	case entry.UndoneBy == "reporter":
 		text = Say("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", reports)
 	}
+	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
 	switch measure := Word(entry.Action); {
 	case entry.State == "done":
 		return text
-	case entry.What == "subject_listed" && measure != "":
+	case isStillListed && measure != "":
 		return Say("%[1]s, but other reports are still in force; review your measure: %[2]s", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施：%[2]s", text, measure)
-	case entry.What == "subject_listed":
+	case isStillListed:
 		return Say("%[1]s, but other reports are still in force; review your measure", "%[1]s，但仍有其他有效报送；请重新评估贵机构采取的措施", text)
 	case measure != "":
 		return Say("%[1]s; end your measure: %[2]s", "%[1]s；请解除贵机构采取的措施：%[2]s", text, measure)

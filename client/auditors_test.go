@@ -1,0 +1,66 @@
+package client
+
+import (
+	"slices"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+)
+
+func TestFirstLiveAuditorsWithAKeyReadComplaints(t *testing.T) {
+	keys, institutions := map[string][]byte{}, []*apiv1.Institution(nil)
+	for i, c := range [][3]string{{"member", "member", "live"}, {"keyless", "auditor", "live"}, {"quarantined", "auditor", "quarantined"},
+		{"z-first", "auditor", "live"}, {"second", "auditor", "live"}, {"a-third", "auditor", "live"}} {
+		institutions = append(institutions, &apiv1.Institution{Reporter: c[0], Role: c[1], Stage: c[2], AdmittedAtMs: int64(i)})
+		keys[c[0]] = []byte{1}
+	}
+	delete(keys, "keyless")
+	slices.Reverse(institutions)
+	if got := complaintAuditors(institutions, keys); !slices.Equal(got, []string{"z-first", "second"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAuditorsReadWordsBesideAllOtherReaders(t *testing.T) {
+	profiles, s := map[string]*Profile{}, &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"first", "second"}, keys: map[string][]byte{}}
+	for _, name := range []string{"hub", "filer", "reporter", "first", "second", "cosigner"} {
+		profiles[name], s.keys[name] = newReader(t)
+	}
+	for _, c := range []struct{ readers, excluded []string }{
+		{[]string{"reporter"}, []string{"cosigner"}},
+		{[]string{"reporter", "first"}, []string{"cosigner"}},
+		{[]string{"reporter", "cosigner"}, []string{"second"}}, // there is no space for a sixth reader
+	} {
+		body, without, err := s.Seal(Words{Text: "two victims"}, c.readers...)
+		if err != nil || len(without) > 0 {
+			t.Fatalf("%q: without %q, %v", c.readers, without, err)
+		}
+		for name, profile := range profiles {
+			if _, err := profile.OpenWords(body.Data); (err != nil) != slices.Contains(c.excluded, name) {
+				t.Errorf("for %q, %s opens the words with %v", c.readers, name, err)
+			}
+		}
+	}
+}
+
+func TestWordsAreNotSealedForAnAuditorAlone(t *testing.T) {
+	_, key := newReader(t)
+	s := &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"auditor"}, keys: map[string][]byte{"auditor": key}}
+	if _, _, err := s.Seal(Words{Text: "it is another shop"}, "reporter"); err == nil {
+		t.Error("words were sealed that neither the hub nor the reporter can read")
+	}
+}
+
+func TestLettersOfInstitutionsFollowTheirAdmission(t *testing.T) {
+	var institutions []*apiv1.Institution
+	for i := range 28 {
+		institutions = append(institutions, &apiv1.Institution{Reporter: risk.ID{byte(i)}.String(), AdmittedAtMs: int64(28 - i)})
+	}
+	letters := InstitutionLetters(institutions)
+	for i, want := range map[byte]string{27: "A", 26: "B", 2: "Z", 1: "AA", 0: "AB"} {
+		if got := letters[risk.ID{i}.String()]; got != want {
+			t.Errorf("institution %d has %q, want %q", i, got, want)
+		}
+	}
+}

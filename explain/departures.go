@@ -1,0 +1,11 @@
+package explain
+
+import "github.com/risknet/risknet/risk"
+
+// Departure warns that a partner may never answer a request for a hold or a warning. stage is suspended or exited.
+func Departure(partner, stage string) Text {
+	if stage == risk.StageExited.String() {
+		return Say("%s has left the network, and might not answer holds and warnings; call it or the hub", "%s 已退出网络，可能不再答复止付请求和风险交易通知；请致电该机构或清算机构", partner)
+	}
+	return Say("the hub has suspended %s, which might not answer holds and warnings; call it or the hub", "%s 已被清算机构暂停，可能不再答复止付请求和风险交易通知；请致电该机构或清算机构", partner)
+}

@@ -1,0 +1,42 @@
+package explain
+
+import (
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
+)
+
+func purposeList(purposes risk.Purpose) commaList {
+	return wordList(strings.Split(purposes.String(), "+"))
+}
+
+// explainPurposes explains a change of the purposes for which an institution may use the shared data.
+func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
+	d.addEffect("lets %s use shared data for %s", "将%s的数据用途变更为：%s", e.Who(p.Reporter), purposeList(p.To))
+	if added := p.To &^ p.From; added != 0 {
+		d.addEffect("new: %s", "新增用途：%s", purposeList(added))
+	}
+	if ended := p.From &^ p.To; ended != 0 {
+		d.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(ended))
+	}
+	if p.Comment != "" {
+		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
+	}
+	if p.From&^p.To&risk.PurposeScreening != 0 {
+		d.Warnings = append(d.Warnings, Say("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
+	}
+	if institution := e.institution(p.Reporter); institution != nil {
+		d.addWarning("网络将拒绝该指令", client.ValidatePurposes(p, institution))
+	}
+}
+
+// explainPurposesEntry explains an inbox entry about the changed purposes of the own institution.
+func explainPurposesEntry(e *apiv1.InboxEntry) Text {
+	text := Say("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", wordList(e.Purposes))
+	if len(e.EndedPurposes) == 0 {
+		return text
+	}
+	return Say("%s; your nodes refuse checks for %s", "%s；贵机构节点将拒绝以下用途的查询：%s", text, wordList(e.EndedPurposes))
+}
