@@ -45,6 +45,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"drafts/{id}":   "drafts/" + draft.ID().String(),
 		"rules/compare": "rules/compare?from=1&to=2", "rules/change": "rules/change?do=off&rule=large",
 		"institutions/{reporter}": "institutions/" + otherReporter, "institutions/{reporter}/move": "institutions/" + otherReporter + "/move?to=suspended",
+		"institutions/{reporter}/purposes":   "institutions/" + otherReporter + "/purposes?purposes=aml",
 		"institutions/{reporter}/run/{task}": "institutions/" + otherReporter + "/run/" + task(c.StartEndedTask(&client.Conformance{Probes: 9, Failures: []string{hostile}})),
 
 		"holds/{id}": "holds/" + holdID, "holds/{id}/notice": "holds/" + holdID + "/notice", "warnings/{id}": "warnings/" + warningID,

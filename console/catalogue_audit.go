@@ -104,6 +104,7 @@ var auditInChinese = map[string]string{
 var chinesePhrases = map[string]string{
 	"%s as %s":                                 "%s，角色：%s",
 	"%s to %s":                                 "%s 转入阶段：%s",
+	"%s for %s, before for %s":                 "%s 的数据用途：%s；原为：%s",
 	"%s of %s":                                 "%s（属于 %s）",
 	"rule set %d":                              "规则集 %d",
 	"%d new keys, by the word of %d nodes":     "新密钥 %d 把，由 %d 个节点同意",

@@ -50,6 +50,7 @@ var hubInChinese = map[string]string{
 	"since: must be today or an earlier day; write it as 2026-12-31":                                "起始日期：不是有效的已过日期，请写成 2026-12-31 的形式",
 	"today: the ledger is still being read, so the file would be incomplete; try again in a moment": "今日：账本仍在读取中，此时导出的文件不完整，请稍后再试",
 	"%s has applied.":                              "%s：已提交接入申请。",
+	"%s may use the data for: %s.":                 "%s：数据用途已变更为%s。",
 	"%s was taken in.":                             "%s：已接入。",
 	"%s has reached the stage: %s.":                "%s：已进入“%s”阶段。",
 	"A rule set was published.":                    "发布了规则集。",
@@ -232,5 +233,6 @@ var hubInChinese = map[string]string{
 	"The ledger is still being read. This page has only the events until %s so far.":                      "账本仍在读取中，以下内容截至 %s。",
 	"Live":                      "正式上线",
 	"Change the rules in force": "变更生效规则",
+	"Change the purposes":       "变更数据用途",
 	"Move an institution":       "变更机构准入阶段",
 }

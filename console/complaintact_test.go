@@ -37,7 +37,7 @@ func nodeWithHubComplaint(t *testing.T) (n *fakeNode, auditors []*client.Profile
 	return n, auditors
 }
 
-func TestOnlySigningAuditorCanReadText(t *testing.T) {
+func TestSigningAuditorReadsTextBesideTheFirstAuditors(t *testing.T) {
 	n, auditors := nodeWithHubComplaint(t)
 	p := openConsole(t, n, "")
 	for i, auditor := range auditors {
@@ -50,8 +50,8 @@ func TestOnlySigningAuditorCanReadText(t *testing.T) {
 			t.Errorf("auditor %d signs, but reads %+v, %v", i, words, err)
 		}
 		for j, reader := range auditors {
-			if words, err := reader.OpenWords(signed[0].Bodies[0].Data); j != i && err == nil {
-				t.Errorf("auditor %d does not sign, but can read %+v", j, words)
+			if words, err := reader.OpenWords(signed[0].Bodies[0].Data); (err == nil) != (j == i || j < client.MaxComplaintAuditors) {
+				t.Errorf("auditor %d signs, and auditor %d reads %+v, %v", i, j, words, err)
 			}
 		}
 	}

@@ -111,6 +111,11 @@ var entryKinds = []entryKind{
 	{"rule_refuses_good_customers", ruleTopic, phrase{"A rule refuses mostly good customers", "规则拦截的多为正常客户"}, phrase{"%d rules refuse mostly good customers", "%d 条规则拦截的多为正常客户"}, lookButton, within12Hours, true, false},
 	{"members_braked", ruleTopic, phrase{"A new rule set stops good payments", "新规则集误拦正常交易"}, phrase{"%d new rule sets stop good payments", "%d 个新规则集误拦正常交易"}, lookButton, within1Minute, true, true},
 	{"rules_braked", ruleTopic, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, lookButton, within3Hours, true, false},
+	{"purposes_changed", otherTopic, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, lookButton, within3Hours, true, false},
+	{"auditor_key_new", complaintTopic, phrase{"An auditor has a new sealing key", "审计机构启用了新的加密密钥"}, phrase{"%d auditors have new sealing keys", "%d 家审计机构启用了新的加密密钥"}, lookButton, within7Days, true, false},
+	{"partner_suspended", otherTopic, phrase{"A partner is suspended", "一家合作机构已被暂停"}, phrase{"%d partners are suspended", "%d 家合作机构已被暂停"}, lookButton, within12Hours, true, false},
+	{"partner_exited", otherTopic, phrase{"A partner has left the network", "一家合作机构已退出网络"}, phrase{"%d partners have left the network", "%d 家合作机构已退出网络"}, lookButton, within7Days, true, false},
+	{"partner_resumed", otherTopic, phrase{"A partner is not suspended any more", "一家合作机构已恢复"}, phrase{"%d partners are not suspended any more", "%d 家合作机构已恢复"}, lookButton, within7Days, true, false},
 	{"rules_changed", ruleTopic, phrase{"The rules have changed", "规则已变更"}, phrase{"The rules have changed %d times", "规则已变更 %d 次"}, lookButton, within7Days, false, false},
 }
 

@@ -18,6 +18,8 @@ type askHoldView struct {
 	Fields  []field
 	Summary []string // empty while the person fills in the form
 	Fault   *fault
+	// Departure warns that the chosen partner is suspended or has left. It is empty otherwise.
+	Departure string
 }
 
 func (c *Console) askHoldPage(v *visit) error { return c.showAskHold(v, v.URL.Query(), nil, nil) }
@@ -29,6 +31,9 @@ func (c *Console) showAskHold(v *visit, values url.Values, summary []string, fau
 		return err
 	}
 	page := &askHoldView{Summary: summary, Fault: v.faultOf(fault), Fields: formOf(v.locale, fields.HoldRequestForm, values, partners)}
+	if page.Departure, err = v.departureText(values.Get("partner")); err != nil {
+		return err
+	}
 	status := http.StatusOK
 	if fault != nil {
 		status = statusOf(fault)

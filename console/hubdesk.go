@@ -80,6 +80,8 @@ func (c *Console) hubPages() pages {
 		"GET /institutions/{reporter}":            c.institutionPage,
 		"GET /institutions/{reporter}/move":       c.movePage,
 		"POST /institutions/{reporter}/move":      c.moveInstitution,
+		"GET /institutions/{reporter}/purposes":   c.purposesPage,
+		"POST /institutions/{reporter}/purposes":  c.changePurposes,
 		"POST /institutions/{reporter}/report":    c.handleConformance,
 		"GET /institutions/{reporter}/run/{task}": c.conformancePage,
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,8 @@ func partnerLink(e *apiv1.InboxEntry) string {
 		return "warnings/" + e.Warning
 	case e.What == "holds_not_theirs":
 		return "holds/partners"
+	case strings.HasPrefix(e.What, "partner_"):
+		return address("holds", url.Values{"partner": {e.Partner}})
 	}
 	return ""
 }

@@ -31,6 +31,7 @@ type institutionView struct {
 	Report          string // path of the saved conformance report; empty for none
 	TestFault       string // why the conformance report is not sufficient
 	AllowedPurposes string // purposes for which it is allowed to use the data
+	CanChange       bool   // the hub can change these purposes
 	Weeks           *chart // its reports by week; nil if the ledger cannot be read
 	Whole           bool   // no week is missing in the chart
 	Fault           *fault
@@ -67,6 +68,7 @@ func (c *Console) showInstitution(v *visit, fault error) error {
 			page.AllowedPurposes += v.word(name) + " "
 		}
 	}
+	page.CanChange = stage.CanChangePurposes() && !page.IsHub()
 	if page.IsHub() {
 		page.Missing, page.Steps = "", nil
 	}
@@ -246,13 +248,7 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 		if params.Purposes, err = client.ParsePurposes(chosen); err != nil {
 			return nil, fmt.Errorf("purposes: %w", err)
 		}
-		for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
-			f := field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
-			if slices.Contains(chosen, name) {
-				order.hidden, f.Example = append(order.hidden, field{Name: "purposes", Value: name}), "checked"
-			}
-			order.fields = append(order.fields, f)
-		}
+		order.addPurposeFields(chosen)
 		var head risk.Head
 		head, err = c.commonHead(v, reporter.String())
 		params.Size, params.Root = head.Size, head.Root

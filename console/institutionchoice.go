@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
 )
 
 // maxListed is the largest number of institutions that a form shows as a list. If there are more, a
@@ -104,6 +105,17 @@ func (v *visit) partners() (list []*apiv1.Partner, err error) {
 		v.partnersRead, err = v.console.node.Partners(v.Context())
 	}
 	return v.partnersRead, err
+}
+
+// departureText returns a warning if a partner is suspended or has left, and otherwise an empty text.
+func (v *visit) departureText(name string) (string, error) {
+	partners, err := v.partners()
+	for _, p := range partners {
+		if p.Institution == name && p.Departure != "" {
+			return v.format(explain.Departure(name, p.Departure)), nil
+		}
+	}
+	return "", err
 }
 
 // partnerChoices returns the partners that a form offers. A short list also has the partner that is

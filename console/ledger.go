@@ -302,6 +302,8 @@ func (l locale) formatPhrase(p audit.Phrase, reporterNames names) string {
 			args[i] = reporterNames.nameOf(a.String())
 		case risk.Stage:
 			args[i] = l.stageTitle(a)
+		case risk.Purpose:
+			args[i] = l.purposesText(a)
 		case fmt.Stringer:
 			args[i] = l.word(a.String())
 		default:

@@ -114,7 +114,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 	case *risk.Undo:
 		c.addListings(leaf, command)
 		c.addEvent(&c.undone, event)
-	case *risk.Admit, *risk.Apply, *risk.Advance:
+	case *risk.Admit, *risk.Apply, *risk.Advance, *risk.SetPurposes:
 		c.addEvent(&c.moves, event)
 	case *risk.PublishRules, *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
 		c.addEvent(&c.rules, event)

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -30,13 +29,9 @@ func (c *Console) namesOf(v *visit) (names, error) {
 }
 
 func (l locale) nameAll(list []*apiv1.Institution, openings []client.NamedOpening, profile *client.Profile) names {
-	list = slices.Clone(list)
-	slices.SortFunc(list, func(a, b *apiv1.Institution) int {
-		return cmp.Or(cmp.Compare(a.AdmittedAtMs, b.AdmittedAtMs), strings.Compare(a.Reporter, b.Reporter))
-	})
-	reporterNames := names{}
-	for i, institution := range list {
-		reporterNames[institution.Reporter] = l.translate("institution %s", institutionLetter(i))
+	reporterNames, letters := names{}, client.InstitutionLetters(list)
+	for _, institution := range list {
+		reporterNames[institution.Reporter] = l.translate("institution %s", letters[institution.Reporter])
 		if index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Opens(institution) }); index >= 0 {
 			reporterNames[institution.Reporter] = openings[index].Name
 		}
@@ -45,15 +40,6 @@ func (l locale) nameAll(list []*apiv1.Institution, openings []client.NamedOpenin
 		}
 	}
 	return reporterNames
-}
-
-// institutionLetter returns the letters for a number from 0 on: A, B, …, Z, AA, AB, …
-func institutionLetter(i int) string {
-	text := ""
-	for i++; i > 0; i = (i - 1) / 26 {
-		text = string(rune('A'+(i-1)%26)) + text
-	}
-	return text
 }
 
 // nameOf returns the name of an institution, or its reporting id if the name is not known.

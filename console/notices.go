@@ -13,7 +13,7 @@ var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_end
 
 // hubNoticeKinds are further notices at the hub. They are about changes that the hub has made
 // itself.
-var hubNoticeKinds = []string{"rules_changed"}
+var hubNoticeKinds = []string{"rules_changed", "partner_suspended", "partner_exited", "partner_resumed"}
 
 // noticeFilter is the parameter of an address that selects the notices in the inbox.
 const noticeFilter = "notices"

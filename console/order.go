@@ -322,6 +322,8 @@ func (c *Console) commentOf(v *visit, draft *client.CommandDraft) string {
 	switch p := commands[0].Params.(type) {
 	case *risk.Advance:
 		reporter = p.Reporter
+	case *risk.SetPurposes:
+		reporter = p.Reporter
 	case *risk.Admit:
 		reporter = p.Reporter
 	}

@@ -200,6 +200,8 @@ func (l locale) eventText(params risk.Params, names names) string {
 		return l.translate("%s was taken in.", names.nameOf(p.Reporter.String()))
 	case *risk.Advance:
 		return l.translate("%s has reached the stage: %s.", names.nameOf(p.Reporter.String()), l.stageTitle(p.To))
+	case *risk.SetPurposes:
+		return l.translate("%s may use the data for: %s.", names.nameOf(p.Reporter.String()), l.purposesText(p.To))
 	case *risk.AnswerComplaints:
 		return l.decisionsText(p)
 	case *risk.ActivateRules:

@@ -1,0 +1,81 @@
+package console_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/risk"
+)
+
+// A member's program has an open stream to its node. It must get a refusal, and neither an answer from the hub's node
+// nor the advice for unanswered checks.
+func TestTwoPersonsEndAPurposeOfARunningProgram(t *testing.T) {
+	office := newOffice(t)
+	member, err := office.network.Client("member-1", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(member.Close)
+	asker, err := client.NewAsker(t.Context(), member, client.AskerConfig{Timeout: time.Minute, Stale: client.StaleAskAnother, NoAnswer: risk.StepUp})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer asker.Close()
+	check := func(purpose string) error {
+		var q client.Question
+		for field, value := range map[string]string{"phone": "13800138000", "purpose": purpose} {
+			if err := q.Set(field, value); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, err := asker.Check(t.Context(), &q)
+		return err
+	}
+	if err := check("aml"); err != nil {
+		t.Fatal(err)
+	}
+
+	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
+	institution := "institutions/" + member.Profile().Reporter
+	wantTexts(t, ann.read(200, institution), institution+"/purposes")
+	if page := ann.read(200, institution+"/purposes"); strings.Count(page, " checked>") != 4 || strings.Contains(page, `id="go"`) {
+		t.Errorf("the form must have the present purposes, and nothing to sign: %s", page)
+	}
+	wantTexts(t, ann.send(400, institution+"/purposes", "comment", ""), "at least one must remain")
+	wantTexts(t, ann.read(200, institution+"/purposes?purposes=aml"), "its payment systems get no more answers")
+	wantTexts(t, signOrder(t, ann, institution+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
+	draft := "drafts/" + between(t, bea.read(200, "drafts"), `/drafts/`, `"`)
+	page := bea.read(200, draft)
+	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")
+	wantTexts(t, bea.send(200, draft, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+
+	await.Condition(t, "the refusal of the purpose", func() bool { return status.Code(check("aml")) == codes.PermissionDenied })
+	if err := check("onboarding"); err != nil {
+		t.Errorf("a purpose that remains: %v", err)
+	}
+	ann.waitForText("today", "member-1 may use the data for: ")
+	ann.waitForText("today?lang=zh-CN", "数据用途已变更为准入审核、交易筛查")
+}
+
+func TestHoldRequestWarnsOfASuspendedPartner(t *testing.T) {
+	n := acquirerNode()
+	n.partners = []*apiv1.Partner{{Institution: "wallet", Departure: "suspended"}, {Institution: "bank"}}
+	n.inbox = []*apiv1.InboxEntry{{Id: "partner-wallet", What: "partner_suspended", State: "new", Partner: "wallet"}}
+	p := openConsole(t, n, "")
+	const warning = "the hub has suspended wallet, which might not answer"
+	for partner, want := range map[string]bool{"wallet": true, "bank": false} {
+		page := p.send(200, "holds/ask", "partner", partner, "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12")
+		if wantTexts(t, page, "Send the request"); strings.Contains(page, warning) != want {
+			t.Errorf("the request to %s: %s", partner, page)
+		}
+	}
+	wantTexts(t, p.read(200, "inbox?all=no"), warning, "holds?partner=wallet")
+	wantTexts(t, p.read(200, "inbox?all=no&lang=zh-CN"), "合作机构已被暂停", "wallet 已被清算机构暂停")
+}
