@@ -30,7 +30,7 @@ type answerCommand struct {
 }
 
 func (o *answerCommand) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.note, "note", "", "why; the reporter, the hub and the institution that filed the complaint can read it")
+	cmd.Flags().StringVar(&o.note, "note", "", "why; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
 	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
 }
 
@@ -49,6 +49,7 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		statement := client.Words{Text: o.note, Papers: papers}
+		noteAuditors(cmd, sealer, statement)
 		if o.receipt != "" {
 			return o.sendToHub(cmd, c, signer, sealer, statement)
 		}

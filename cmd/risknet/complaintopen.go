@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +37,7 @@ type complaintOpenOptions struct {
 	isOwn                           bool
 	ids                             *listingIDFlags
 	readersWithoutKey               []string // reporting ids of institutions without a key to decrypt the texts
+	hasNamedAuditors                bool     // the note about auditors was printed
 }
 
 func newComplaintOpenCommand() *cobra.Command {
@@ -65,7 +67,7 @@ Grounds:
 	flags.StringVar(&o.decision, "decision", "", "`id` of the answer, from check or decision list")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing, instead of an answer; several are allowed")
 	flags.StringVar(&o.ground, "ground", "", "why you object (required)")
-	flags.StringVar(&o.note, "note", "", "statement of the subject; the reporter, the hub and you can read it")
+	flags.StringVar(&o.note, "note", "", "statement of the subject; the reporter, the hub, the auditor and you can read it")
 	flags.StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
 	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id")
 	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, and send nothing")
@@ -173,6 +175,10 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 	if err != nil {
 		return nil, err
 	}
+	if !o.hasNamedAuditors {
+		o.hasNamedAuditors = true
+		noteAuditors(cmd, sealer, client.Words{Text: o.note, Papers: papers})
+	}
 	return sealer.Object(ids, ground, client.Words{Text: o.note, Papers: papers}, func(reporter string) {
 		if !slices.Contains(o.readersWithoutKey, reporter) {
 			o.readersWithoutKey = append(o.readersWithoutKey, reporter)
@@ -211,6 +217,13 @@ func papersOf(cmd *cobra.Command, c *client.Client, files []string) (papers []cl
 		papers = append(papers, paper)
 	}
 	return papers, nil
+}
+
+// noteAuditors tells the author of a text that auditors can read it.
+func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, words client.Words) {
+	if len(sealer.Auditors) > 0 && (words.Text != "" || len(words.Papers) > 0) {
+		note(cmd, inLocale("the auditor can read the text, too (%s)", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
+	}
 }
 
 // noteMissingKey returns a function that prints a warning about an institution without a sealing key. The texts of

@@ -26,8 +26,8 @@ hub. Run this after risknet key seal, while sealing_keys of the profile names bo
 can remove the older key. Without an ID, the command takes all open complaints whose texts your
 newest key does not decrypt.
 
-As the hub, you can let others read the texts with --with: an auditor, or an institution that has
-lost its key.`,
+As the hub, you can let others read the texts with --with: an auditor that had no sealing key yet
+when they were written, or an institution that has lost its key.`,
 		Example: "  risknet complaint share\n  risknet --profile hub.yaml complaint share 5a386e6b68a2007898b5d3ce4845ae65 --with auditor"}
 	institutions := cmd.Flags().StringSlice("with", nil, "let this `institution` read the texts, by name or reporting id")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -145,7 +145,7 @@ hold extend. If you ask again for the same order, you get the existing hold.
 			return usageError{err}
 		}
 		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
-			if in.Partner, err = findPartner(cmd.Context(), c, in.Partner); err != nil {
+			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
 				return nil, err
 			}
 			hold, err := c.AskHold(cmd.Context(), in)

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +19,8 @@ import (
 // Each line of the table asks a partner (another institution) to hold the money of an order. compareWithEarlier finds
 // the partner of each line and the earlier requests about the same order, and compares the line with these requests. It
 // returns an error for each line that the node would refuse.
-func (f *holdFile) compareWithEarlier(ctx context.Context, c *client.Client, lines []holdLine) (faults []error, err error) {
+func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, lines []holdLine) (faults []error, err error) {
+	ctx := cmd.Context()
 	names, err := newPartnerNames(ctx, c)
 	if err != nil {
 		return nil, err
@@ -44,6 +44,7 @@ func (f *holdFile) compareWithEarlier(ctx context.Context, c *client.Client, lin
 			continue
 		}
 		l.request.Partner = name
+		names.noteDeparture(cmd, name)
 		if err := l.compareWithRequests(requests[[2]string{name, l.request.Order}]); err != nil {
 			faults = append(faults, lineFault(f.header, l.number, err))
 		}

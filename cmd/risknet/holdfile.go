@@ -52,7 +52,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, flags *holdDefaults) error {
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
-		faults, err := f.compareWithEarlier(cmd.Context(), c, lines)
+		faults, err := f.compareWithEarlier(cmd, c, lines)
 		if err := errors.Join(err, f.faultsError(faults)); err != nil {
 			return err
 		}

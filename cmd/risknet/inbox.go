@@ -61,6 +61,10 @@ type inboxJSON struct {
 	Action        string   `json:"action,omitempty"` // how the institution itself acted on the listing
 	Rules         []string `json:"rules,omitempty"`  // rules that run as in the previous rule set, or refuse good customers
 
+	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
+	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
+	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were taken away
+
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // how the payments ended that the rule has refused
 
 	texts []explain.Text
@@ -72,7 +76,8 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
 		Partner: e.Partner, Hold: e.Hold, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
-		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
+		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
+		Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
@@ -92,7 +97,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Product != "" {
 		parts = append(parts, oneLine(j.Product)+" for acquirer "+oneLine(j.Acquirer))
 	}
-	if j.Partner != "" {
+	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // their texts name the partner
 		parts = append(parts, j.partnerText())
 	}
 	if j.Outcome != "" && j.Partner == "" {
@@ -100,6 +105,9 @@ func (j inboxJSON) print(w io.Writer) {
 	}
 	if j.Payments > 0 {
 		parts = append(parts, countText(int(j.Payments), "payment"))
+	}
+	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // it leads to the payee
+		parts = append(parts, "such as "+oneLine(j.TransactionID))
 	}
 	if j.RulesVersion > 0 {
 		parts = append(parts, fmt.Sprintf("rule set %d", j.RulesVersion))
@@ -121,6 +129,8 @@ func (j inboxJSON) print(w io.Writer) {
 // partnerText describes the partner, the order and the amount of a hold or warning.
 func (j inboxJSON) partnerText() string {
 	switch {
+	case j.What == "partner_resumed":
+		return oneLine(j.Partner) + " is not suspended any more"
 	case j.What == "holds_not_theirs":
 		return fmt.Sprintf("%s has asked for %s that its customers had not paid", j.Partner, countText(int(j.Count), "order"))
 	case j.Warning != "":

@@ -13,7 +13,7 @@ import (
 
 func newInstitutionCommand() *cobra.Command {
 	return newNoun("institution", "See the institutions of the network, and admit new ones",
-		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraft(newInstitutionAdvanceCommand()), withDraft(newInstitutionSuspendCommand()),
+		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraft(newInstitutionAdvanceCommand()), withDraft(newInstitutionSuspendCommand()), withDraft(newInstitutionPurposesCommand()),
 		newInstitutionConformanceCommand(), withDraft(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
 }
 
@@ -35,10 +35,11 @@ type institutionJSON struct {
 func newInstitutionListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the institutions by their reporting ids",
 		Long: `Lists the institutions by their reporting ids. The ledger does not have their names. The hub and
-the auditor also see the names, from the file of institution names.
+the auditor also see the names, from the file of institution names. A member sees its own name, and
+letters for the others.
 
 JSON: [{"reporter","role","keys","admitted_at","commitment","stage","purposes","reported","good",
-"errors","precision","name"}]. The purposes were set with the stage signed, and have + between them. The
+"errors","precision","name"}]. The purposes have + between them; see institution purposes. The
 precision, per mille, follows from the good reports and the errors; see docs/sharing.md.`,
 		Example: "  risknet institution list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -51,17 +52,11 @@ precision, per mille, follows from the good reports and the errors; see docs/sha
 				if err != nil {
 					return err
 				}
-				out, lines := []institutionJSON{}, []table.Row{}
-				header := table.Row{"reporter", "role", "stage", "purposes", "reported", "errors", "keys", "entered"}
-				if names != nil {
-					header = append(header, "name")
-				}
+				out, lines, labels := []institutionJSON{}, []table.Row{}, names.labels(list, c.Profile())
+				header := table.Row{"reporter", "role", "stage", "purposes", "reported", "errors", "keys", "entered", "name"}
 				for _, i := range list {
 					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, timeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
-					lines = append(lines, table.Row{i.Reporter, i.Role, i.Stage, i.Purposes, i.Reported, i.Errors, i.Keys, timeText(i.AdmittedAtMs)})
-					if names != nil {
-						lines[len(lines)-1] = append(lines[len(lines)-1], names[i.Reporter])
-					}
+					lines = append(lines, table.Row{i.Reporter, i.Role, i.Stage, i.Purposes, i.Reported, i.Errors, i.Keys, timeText(i.AdmittedAtMs), labels[i.Reporter]})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					printTable(w, header, lines)

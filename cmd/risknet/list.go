@@ -92,6 +92,8 @@ type listingJSON struct {
 	CaseID      string           `json:"case_id,omitempty"`
 	Identifiers []identifierJSON `json:"identifiers,omitempty"`
 	Matched     []string         `json:"matched,omitempty"`
+
+	label string // names the reporter in tables; see knownNames.labels
 }
 
 func listingOf(l *apiv1.Listing) listingJSON {
@@ -154,6 +156,7 @@ func newListGetCommand() *cobra.Command {
 				out.Around = append(out.Around, names.listing(l))
 			}
 			out.mergeCases()
+			names.addLabels(cmd, c, out.Listings, out.Around)
 			return emit(cmd, out, func(w io.Writer) { printListings(w, kind, args[0], out) })
 		})
 	}
@@ -185,6 +188,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		out := getJSON{Listed: client.InForce(l, time.Now()), Listings: []listingJSON{names.listing(l)}}
+		names.addLabels(cmd, c, out.Listings)
 		return emit(cmd, out, func(w io.Writer) { printListings(w, 0, "", out) })
 	})
 }
@@ -216,7 +220,7 @@ func printListings(w io.Writer, kind risk.Kind, value string, out getJSON) {
 
 func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, l.Tier, cmp.Or(l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(reactionsText(l.Taken)+", "+reactionsText(l.Found), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(reactionsText(l.Taken)+", "+reactionsText(l.Found), ", "), matchedBy})
 	}
 	return lines
 }

@@ -58,7 +58,8 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 
 const reporterHelp = `--reporter takes a reporting id from institution list, or a name. The ledger has no names. Your own
 name is known from the profile. The hub keeps the others in the file openings.txt beside its
-profile, with a line REPORTER SALT NAME for each institution that it has admitted.`
+profile, with a line REPORTER SALT NAME for each institution that it has admitted. Members read
+letters in place of other names, and can use them too: --reporter "institution C".`
 
 // filter returns the request for the selected listings.
 func (o *findOptions) filter(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
@@ -72,6 +73,9 @@ func (o *findOptions) filter(cmd *cobra.Command, c *client.Client) (*apiv1.FindL
 		in.Code = new(uint32(riskType.Code))
 	}
 	zone, now := "", time.Now()
+	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // its error names the forms, as for --since
+		return nil, timeError("changed-since", err)
+	}
 	for _, t := range []struct {
 		name, text string
 		target     *int64
@@ -102,9 +106,11 @@ func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, er
 		return p.Reporter, nil
 	}
 	ids, isKnown, err := idsInOpenings(cmd, c, name)
-	switch {
+	switch letters := reporterLetters.FindStringSubmatch(name); {
 	case err != nil:
 		return "", err
+	case !isKnown && letters != nil:
+		return findReporterByLetters(cmd, c, letters[1])
 	case !isKnown:
 		return "", bilingualUsage("找不到名为 %q 的报送机构，请填写 institution list 中的机构编号", "reporter: the reporting id of %q is not known here; give the id from institution list, or see --help", name)
 	case len(ids) != 1:
@@ -186,6 +192,7 @@ in list get. With -o ndjson the cursor is on stderr.`,
 			if err != nil && out.Next == o.after {
 				return err
 			}
+			names.addLabels(cmd, c, out.Listings)
 			return errors.Join(emitFound(cmd, out), err) // after an error, print the listings found so far
 		})
 	}
@@ -200,7 +207,7 @@ func emitFound(cmd *cobra.Command, out findJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		var lines []table.Row
 		for _, l := range out.Listings {
-			lines = append(lines, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, cmp.Or(l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			lines = append(lines, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(lines) > 0 {
 			printTable(w, headerInLocale(table.Row{"id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"},

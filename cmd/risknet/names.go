@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -17,7 +18,7 @@ import (
 
 // knownNames has the names of institutions by their reporting ids. Only the hub and the auditor can
 // know the names, from a file that proves them; see [client.NamedOpening]. Members see only the
-// reporting ids.
+// reporting ids, and letters that stand for them.
 type knownNames map[string]string
 
 func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
@@ -36,6 +37,51 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 		}
 	}
 	return names, err
+}
+
+// labels returns the texts with which tables name institutions, by their reporting ids. They are the same as in the
+// console: the name if it is known, and otherwise letters, as in "institution C".
+func (n knownNames) labels(institutions []*apiv1.Institution, own *client.Profile) map[string]string {
+	labels := map[string]string{}
+	for reporter, letters := range client.InstitutionLetters(institutions) {
+		labels[reporter] = cmp.Or(n[reporter], inLocale("institution ", "机构 ")+letters)
+	}
+	labels[own.Reporter] = cmp.Or(own.Institution, labels[own.Reporter])
+	return labels
+}
+
+// addLabels adds the text with which a table names the reporter to each listing.
+func (n knownNames) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]listingJSON) {
+	if format, _ := formatOf(cmd); format != "human" {
+		return
+	}
+	institutions, err := c.Institutions(cmd.Context())
+	if err != nil {
+		note(cmd, "the names of reporters are not shown: %v", err)
+	}
+	labels := n.labels(institutions, c.Profile())
+	for _, list := range lists {
+		for i := range list {
+			list[i].label = labels[list[i].Reporter]
+		}
+	}
+}
+
+// reporterLetters matches the text with which a table names an institution whose name is not known.
+var reporterLetters = regexp.MustCompile(`^(?:institution|机构) *([A-Z]+)$`)
+
+// findReporterByLetters returns the reporting id of the institution that tables name by these letters.
+func findReporterByLetters(cmd *cobra.Command, c *client.Client, wanted string) (string, error) {
+	institutions, err := c.Institutions(cmd.Context())
+	if err != nil {
+		return "", err
+	}
+	for reporter, letters := range client.InstitutionLetters(institutions) {
+		if letters == wanted {
+			return reporter, nil
+		}
+	}
+	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wanted)
 }
 
 func (n knownNames) listing(l *apiv1.Listing) listingJSON {

@@ -88,7 +88,7 @@ and answers what it did.`,
 		}
 		return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 			var err error
-			if in.Partner, err = findPartner(cmd.Context(), c, in.Partner); err != nil {
+			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
 				return nil, err
 			}
 			return c.SendWarning(cmd.Context(), in)

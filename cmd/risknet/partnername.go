@@ -8,9 +8,11 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/risk"
 )
@@ -19,11 +21,12 @@ import (
 type partnerNames struct {
 	institutions []string                      // names of the institutions in the network
 	directory    func() *risk.InstitutionCodes // codes and other names of institutions; read once, when it is needed
+	departures   map[string]string             // suspended or exited, by the name of such an institution
 }
 
 func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, error) {
 	partners, err := c.Partners(ctx)
-	names := &partnerNames{directory: sync.OnceValue(func() *risk.InstitutionCodes {
+	names := &partnerNames{departures: map[string]string{}, directory: sync.OnceValue(func() *risk.InstitutionCodes {
 		directory, err := c.InstitutionCodes(ctx)
 		if err != nil { // institutions can still be found by their names in the network
 			return &risk.InstitutionCodes{}
@@ -32,6 +35,7 @@ func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, erro
 	})}
 	for _, p := range partners {
 		names.institutions = append(names.institutions, p.Institution)
+		names.departures[p.Institution] = p.Departure
 	}
 	return names, err
 }
@@ -66,6 +70,16 @@ func (n *partnerNames) find(text string) (string, error) {
 	return "", bilingual.Errorf("有 %[2]d 家机构的名称包含 %[1]q，请写明是哪一家，例如 %[3]s 或 %[4]s", "partner: %q is in the names of %d institutions; name one of them, such as %s or %s", text, len(found), found[0], found[1])
 }
 
+// noteDeparture warns if an institution is suspended or has left, so that nobody waits for its answer in vain. It warns
+// only once of each institution.
+func (n *partnerNames) noteDeparture(cmd *cobra.Command, institution string) {
+	if stage := n.departures[institution]; stage != "" {
+		text := explain.Departure(oneLine(institution), stage)
+		note(cmd, "%s", inLocale("warning: "+text.String(), "注意："+text.Chinese()))
+		delete(n.departures, institution)
+	}
+}
+
 // unknownError returns the error for a text that fits no institution.
 func (n *partnerNames) unknownError(text string) error {
 	const maxNames = 20
@@ -78,13 +92,15 @@ func foldInstitutionName(name string) string {
 }
 
 // findPartner returns the name of an institution as the network writes it; see [partnerNames.find]. If the text fits no
-// institution, findPartner returns the text unchanged, and the node will return an error.
-func findPartner(ctx context.Context, c *client.Client, text string) (string, error) {
-	names, err := newPartnerNames(ctx, c)
+// institution, findPartner returns the text unchanged, and the node will return an error. findPartner warns if the
+// institution is suspended or has left.
+func findPartner(cmd *cobra.Command, c *client.Client, text string) (string, error) {
+	names, err := newPartnerNames(cmd.Context(), c)
 	if err != nil {
 		return "", err
 	}
 	name, err := names.find(text)
+	names.noteDeparture(cmd, name)
 	return cmp.Or(name, text), err
 }
 

@@ -22,6 +22,7 @@ type partnerJSON struct {
 	Received    partnerRecordJSON `json:"received"`
 	Sent        partnerRecordJSON `json:"sent"`
 	Accepted    []acceptanceJSON  `json:"accepted"`
+	Departure   string            `json:"departure,omitempty"` // suspended or exited
 }
 
 type partnerRecordJSON struct {
@@ -51,7 +52,7 @@ func partnerOf(p *apiv1.Partner) partnerJSON {
 	record := func(r *apiv1.PartnerRecord) partnerRecordJSON {
 		return partnerRecordJSON{r.GetHolds(), r.GetOpen(), r.GetRight(), r.GetWrong(), r.GetNotTheirs(), r.GetTooLate(), r.GetExpired(), r.GetWarnings(), r.GetConfirmed(), r.GetNotConfirmed(), r.GetUnanswered(), r.GetWithdrawn()}
 	}
-	out := partnerJSON{Institution: p.Institution, Received: record(p.Received), Sent: record(p.Sent), Accepted: []acceptanceJSON{}}
+	out := partnerJSON{Institution: p.Institution, Received: record(p.Received), Sent: record(p.Sent), Accepted: []acceptanceJSON{}, Departure: p.Departure}
 	for _, a := range p.Acceptances {
 		out.Accepted = append(out.Accepted, acceptanceJSON{a.Currency, a.Amount, a.Hours, a.By, timeText(a.AtMs)})
 	}
@@ -95,7 +96,11 @@ far as they are kept:
 
 func printPartners(w io.Writer, list []partnerJSON) {
 	for _, p := range list {
-		fmt.Fprintf(w, "%s\n  asks you: %s\n", p.Institution, p.Received)
+		title := p.Institution
+		if p.Departure != "" {
+			title += " (" + p.Departure + ")"
+		}
+		fmt.Fprintf(w, "%s\n  asks you: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
 			fmt.Fprintf(w, "  holds without a person: %s\n", text)
 		}
@@ -158,7 +163,7 @@ from now on.`,
 			return bilingualUsage("--none 不能与金额同时使用，请去掉其中一项", "none: cannot be used with an amount; leave one of them out")
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			if in.Partner, err = findPartner(cmd.Context(), c, in.Partner); err != nil {
+			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
 				return err
 			}
 			p, err := c.SetAcceptance(cmd.Context(), in)

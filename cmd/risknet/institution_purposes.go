@@ -1,0 +1,126 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
+)
+
+type purposesJSON struct {
+	Reporter string `json:"reporter"`
+	Purposes string `json:"purposes"`
+	Before   string `json:"before"`
+	Size     uint64 `json:"size"`
+}
+
+type purposesOptions struct {
+	reporter, comment string
+	add, remove       []string
+	yes               bool
+}
+
+func newInstitutionPurposesCommand() *cobra.Command {
+	var o purposesOptions
+	cmd := &cobra.Command{Use: "purposes --reporter INSTITUTION --add PURPOSE|--remove PURPOSE", Short: "Change the purposes for which an institution may use the shared data",
+		Long: `Changes the purposes for which an institution may use the shared data (数据应用规则): onboarding,
+transaction_screening, aml and investigation. institution list shows them. The change needs the
+hub's threshold of keys, and protocol 8.
+
+If you take a purpose away, the institution's nodes refuse checks for it at once, also on open
+connections. A check that names no purpose is for transaction_screening, and so is SISMEMBER. At
+least one purpose must remain. The institution's inbox tells it of the change.
+
+JSON: {"reporter","purposes","before","size"}; the change is visible from size on.`,
+		Example: "  risknet --profile hub.yaml institution purposes --reporter acme-pay --add aml,investigation --comment 'contract 2026/17'\n" +
+			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json", Args: cobra.NoArgs}
+	flags := cmd.Flags()
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	flags.StringSliceVar(&o.add, "add", nil, "permit these `purposes`")
+	flags.StringSliceVar(&o.remove, "remove", nil, "take these `purposes` away")
+	flags.StringVar(&o.comment, "comment", "", "one line for the ledger")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask before a purpose is taken away")
+	requireFlags(cmd, "reporter")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		added, removed, err := o.parsePurposes()
+		if err != nil {
+			return err
+		}
+		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			return o.change(cmd, c, signer, added, removed)
+		})
+	}
+	return cmd
+}
+
+func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err error) {
+	if added, err = client.ParsePurposes(o.add); err != nil {
+		return 0, 0, usagef("add: %v", err)
+	}
+	if removed, err = client.ParsePurposes(o.remove); err != nil {
+		return 0, 0, usagef("remove: %v", err)
+	}
+	switch {
+	case added|removed == 0:
+		err = usagef("add: is missing; name a purpose with --add or --remove, or see the present ones with institution list")
+	case added&removed != 0:
+		err = usagef("remove: %s is also in --add; name it once", added&removed)
+	}
+	return added, removed, err
+}
+
+func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *client.Author, added, removed risk.Purpose) error {
+	if err := requireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "keep the purposes of the admission"); err != nil {
+		return err
+	}
+	reporter, err := findReporter(cmd, c, o.reporter)
+	if err != nil {
+		return err
+	}
+	institution, err := findMember(cmd, c, reporter)
+	if err != nil {
+		return err
+	}
+	params := &risk.SetPurposes{Comment: o.comment}
+	if params.Reporter, err = risk.ParseID(reporter); err != nil {
+		return err
+	}
+	if params.From, err = client.PurposesOf(institution.Institution); err != nil {
+		return err
+	}
+	params.To = (params.From | added) &^ removed
+	if err := client.ValidatePurposes(params, institution.Institution); err != nil {
+		return err
+	}
+	if ended := params.From &^ params.To; ended != 0 {
+		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Take that away?", institution, ended); err != nil {
+			return err
+		}
+		noteNodesWithoutReporter(cmd, c, institution.name)
+	}
+	receipt, err := signer.Do(cmd.Context(), params, nil, nil)
+	if err != nil {
+		return err
+	}
+	out := purposesJSON{reporter, params.To.String(), params.From.String(), receipt.Leaf + 1}
+	return emit(cmd, out, func(w io.Writer) {
+		fmt.Fprintf(w, "%s may use the shared data for %s now; before: %s\n", institution, out.Purposes, out.Before)
+	})
+}
+
+// noteNodesWithoutReporter warns of an institution's nodes that do not know its reporting id, because such nodes do not
+// know its purposes either. If the name of the institution is not known, it warns of all such nodes.
+func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
+	rows, err := c.Status(cmd.Context())
+	if err != nil {
+		note(cmd, "warning: it is not known whether all nodes of the institution follow its purposes: %v", err)
+	}
+	for _, row := range rows {
+		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
+			note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; have `reporter` written into its node.yaml", oneLine(row.Name), oneLine(row.Institution))
+		}
+	}
+}
