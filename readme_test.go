@@ -28,7 +28,7 @@ func parseFigure(match []string) (value float64, digits int) {
 	return value, len(strings.TrimLeft(strings.ReplaceAll(plain, ".", ""), "0"))
 }
 
-// The README quotes figures, which change with each new measurement.
+// Each measured number in the README must also be on the page of results that its line links to.
 func TestReadmeFiguresMatchResults(t *testing.T) {
 	for _, path := range []string{"README.md", "README.zh-CN.md"} {
 		text, err := os.ReadFile(path)

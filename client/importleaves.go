@@ -9,9 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// receiptWait is the time for which an interrupted import or undo waits for the receipts of
-// commands that it has sent. The receipts of an import name its ledger leaves, and an undo needs
-// these.
+// receiptWait is the time to wait for outstanding receipts after an interruption. Each receipt has the
+// position of its command in the ledger (its leaf). Without these positions, an import cannot be undone.
 const receiptWait = 2 * time.Second
 
 // extendContext returns a context that ends a given time after ctx.
@@ -27,7 +26,8 @@ func extendContext(ctx context.Context, extra time.Duration) (context.Context, c
 	}
 }
 
-// leafRecorder sends the commands of an import. It records their leaves, and whether a command has changed a listing.
+// leafRecorder sends the commands of an import. It records their positions in the ledger. It also records whether
+// the import has changed any listing.
 type leafRecorder struct {
 	Sender
 	run *importRun
@@ -51,8 +51,8 @@ func (n leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 	return receipt, nil
 }
 
-// canBeUndone reports whether an undo can reverse the outcome of a command for a listing. It returns false for an
-// extension, because an extension does not change the content of the listing.
+// canBeUndone reports whether an undo can reverse the outcome of a command for a listing. It returns false if the
+// listing only got a later expiry, because its content is still the same.
 func canBeUndone(out *apiv1.Outcome) bool {
 	switch out.Status {
 	case risk.Created.String(), risk.CreatedBeside.String(), risk.Revised.String(), risk.WasRenewed.String(), risk.Lifted.String():

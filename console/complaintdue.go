@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// lastDue returns the deadline of the last answer to a closed complaint (an objection to a
-// listing). The record of a closed complaint has no deadline, so lastDue calculates it from the
-// times of the steps. Sometimes the steps do not show whether the reporter or the hub had to
-// answer. Then lastDue returns the latest possible deadline, and isLatest is true.
-func lastDue(complaint *apiv1.Complaint, days *risk.ClosedDays) (due int64, isLatest bool) {
+// lastDue returns the last deadline that a complaint had before it was closed. The record of a closed
+// complaint has no deadline, so lastDue calculates it from the times of the steps. Sometimes the steps
+// do not show whether the reporter or the hub had to answer. Then lastDue returns the later of their
+// deadlines, and isUpperBound is true.
+func lastDue(complaint *apiv1.Complaint, days *risk.ClosedDays) (due int64, isUpperBound bool) {
 	opened := complaint.Steps[0].AtMs
 	due = days.After(opened, risk.AnswerDays)
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
@@ -36,8 +36,8 @@ func lastDue(complaint *apiv1.Complaint, days *risk.ClosedDays) (due int64, isLa
 	return due, false
 }
 
-// endTimeOf returns the time of the step that closed a complaint. It returns zero if no step has
-// closed it yet, for example because the ledger records a missed deadline only later.
+// endTimeOf returns the time of the step that closed a complaint. It returns zero if there is no such
+// step. For example, a complaint ends when its deadline is missed, but the ledger gets that step later.
 func endTimeOf(complaint *apiv1.Complaint) int64 {
 	for i, s := range slices.Backward(complaint.Steps) {
 		switch {
@@ -50,8 +50,8 @@ func endTimeOf(complaint *apiv1.Complaint) int64 {
 	return 0
 }
 
-// addLastDue adds the deadline of the last answer to the row of a closed complaint, and by how much
-// the answer was late.
+// addLastDue shows the last deadline in the row of a closed complaint. If the answer came late, the row
+// shows the delay in place of the time that is left.
 func (r *complaintRow) addLastDue(l locale, complaint *apiv1.Complaint, closedPeriods []*apiv1.ClosedPeriod) {
 	ended := endTimeOf(complaint)
 	if complaint.WaitsFor != "" || ended == 0 {
@@ -61,8 +61,8 @@ func (r *complaintRow) addLastDue(l locale, complaint *apiv1.Complaint, closedPe
 	for _, p := range closedPeriods {
 		days.Periods = append(days.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 	}
-	due, isLatest := lastDue(complaint, days)
-	if r.DueMS, r.Due = due, formatTime(due); isLatest {
+	due, isUpperBound := lastDue(complaint, days)
+	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {
 		r.Due = fmt.Sprintf(l.either("%s at the latest", "最迟 %s"), r.Due)
 	}
 	if r.Late = ended >= due; r.Late {

@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Colleagues see who has an entry, so the console asks for a name that it does not know.
+// An inbox entry shows the name of the person who works on it. So the console asks for the user's name once.
 func TestTakingEntryNeedsName(t *testing.T) {
 	n := &fakeNode{}
 	n.inbox = []*apiv1.InboxEntry{{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7"}}
@@ -39,7 +39,7 @@ func TestStartPageNamesColleaguesWithEntries(t *testing.T) {
 	wantTexts(t, p.readWhole("inbox?lang=zh-CN"), "Chen Jie、Li Wei 已认领其中 3 项")
 }
 
-// An error names a field as its form does, also if the error is on another page than the form.
+// An error uses the field's label from the form, even if the error is shown on another page.
 func TestErrorsNameFieldsByTheirLabels(t *testing.T) {
 	p := openConsole(t, &fakeNode{}, "ask")
 	p.read(200, "today?since="+time.Now().Format(time.DateOnly))

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// statusNetwork is a [Node] of a network whose nodes have the given status.
+// statusNetwork is a fake [Node]. It returns the given status for the nodes of the network.
 type statusNetwork struct {
 	testNetwork
 	rows []*apiv1.StatusRow

@@ -14,27 +14,29 @@ type CaseMember struct {
 }
 
 // Case connects a listing with the other listings of its case. In the listing's record, the case
-// comes after the counts of [Taken]. If there is a case, these counts are written even if all are
-// zero:
+// comes after the counters in [Taken]. If there is a case, these counters are written even if all
+// are zero. The layout of the case is:
 //
-//	u8 flags (1 beside, 2 says, 4 cause, 8 dispute, 16 past) | u64 leaf | u16 item of says, if any |
-//	u64 leaf | u16 item of the listing's cause, if any |
-//	u8 members { u64 leaf | u16 item | u8 kind } | dispute, if any |
-//	u64 leaf | u8 count of the listing's past, if any
+//	u8 flags; flag 1 is Beside
+//	with flag 2, Says:                           u64 leaf | u16 item
+//	with flag 4, the listing's cause:            u64 leaf | u16 item
+//	u8 number of members, and for each member:   u64 leaf | u16 item | u8 kind
+//	with flag 8, the listing's [Dispute]
+//	with flag 16, the listing's [VersionHistory]: u64 leaf | u8 count
 //
-// If the listing has no case, cause, dispute or past, all of this is missing, and the record is the
-// same as under protocol 2.
+// If the listing has no case, cause, dispute or version history, all of this is missing, and the
+// record is the same as under protocol 2.
 type Case struct {
 	// Members are all listings of the case, including this one. It is empty if the listing has no
 	// case.
 	Members []CaseMember
-	// Says is the item whose body replaces the content of the listing's own body, except the token.
-	// It is set if the case was revised by a report that did not name this identifier. It is zero
-	// if the listing's own body applies.
+	// Says is the id of a later report that has revised the case without naming this identifier.
+	// The listing then keeps its own token, but gets all other fields from the body of that report.
+	// Says is zero if there is no such report.
 	Says ItemID
 	// Beside is set if the reporter already had a current listing with the same [ListingKey] when
-	// this one was made. For example, two merchants of one person are two cases, and each ends by
-	// itself. The index then has the second listing of this person under a key of its own; see
+	// this one was made. For example, two merchants of one person are two cases, and one can end
+	// without the other. The index then has the second listing of this person under a key of its own; see
 	// [ListingKey.Beside].
 	Beside bool
 }
@@ -48,7 +50,8 @@ const (
 	firstUnknownCaseFlag
 )
 
-// appendTo appends a case, a cause, a dispute and a past. C is nil if the listing has no case.
+// appendTo appends a case, a cause, a dispute and a version history. The receiver is nil if the
+// listing has no case.
 func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, past VersionHistory) []byte {
 	flags := uint8(0)
 	if c == nil {
@@ -147,7 +150,7 @@ func (l *Listing) Speaker() ItemID {
 }
 
 // setMembers puts the listing in a case with these members. Without members, it takes the listing
-// out of its case. In both cases the listing's own body applies again, because [Case.Says] becomes
+// out of its case. Either way, the listing's own body applies again, because [Case.Says] becomes
 // zero.
 func (l *Listing) setMembers(members []CaseMember) {
 	if len(members) == 1 {
@@ -169,8 +172,8 @@ func (l *Listing) copyShared(source *Listing) {
 
 // For returns the content of this body for another identifier of the case. Target is the body of
 // that identifier's listing, and provides the token. If target is about a name, the advice is
-// step_up at most, because many people have the same name. If only this body is about a name, the
-// category and the advice also come from target.
+// step_up at most, because many people have the same name. If b is about a name and target is not,
+// the result has the category and the advice (Action) of target.
 func (b *ListingBody) For(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch

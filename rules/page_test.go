@@ -60,7 +60,7 @@ var documentedCalls = []struct {
 	{"`payee.codes.exists(c, c > 40)`, `.all(…)`, `.exists_one(…)`, `.filter(…)`, `.map(…)`", "a loop over a list; loops do not nest", []string{operators.Exists, operators.All, operators.ExistsOne, operators.Filter, operators.Map}},
 }
 
-// meanings explains words of payments and checks. Words that need no explanation are missing.
+// meanings explains the values of text facts. Obvious values have no entry.
 var meanings = map[string]string{
 	"qr_static": "静态码, a printed code of the payee", "qr_dynamic": "动态码, a code made for one payment", "app": "in an app (App 支付)",
 	"web": "on a web page (网页支付)", "mini_program": "in a mini-program (小程序)", "pos": "a card at a terminal (刷卡)", "ecny": "digital yuan (数字人民币)",
@@ -82,9 +82,9 @@ const activationSection = `## How a set comes into force
 | ` + "`risknet rules stage 3 everywhere`" + ` | set 3 replaces the one in force |
 | ` + "`risknet rules stage 3 off`" + ` | set 3 runs nowhere |
 
-- Between the steps, ` + "`risknet rules hits`" + ` shows each rule that set 3 adds or changes: for how many payments it held in shadow, where it is in force, and in the set before.
-- A new set may stop 1% more of all payments than the one before. If it stops more at a node within its first day, [the rules that cause it run there as before](brake.md). ` + "`--may-stop 3%`" + ` sets another bound, also for the set in force. Above 1%, that takes [two persons](signing.md), as a new set does.
-- One set can be in a stage. When another one comes into force, the stage ends. Stages take protocol 8 ([upgrading.md](upgrading.md)).
+- Between the steps, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It counts apart at nodes that run set 3 in shadow, at nodes where it is in force, and for the rule of the previous set.
+- A new set is allowed to stop more payments than the previous set, but the difference must stay within 1% of all payments. If it is larger at a node within its first day, that node [returns to the previous version of the rules at fault](brake.md). ` + "`--may-stop 3%`" + ` sets another bound, also for the set in force. A bound above 1% needs [the signatures of two persons](signing.md), like a new set.
+- Only one set at a time can be in a stage. When another set comes into force, the stage ends. Stages need protocol 8 ([upgrading.md](upgrading.md)).
 
 `
 
@@ -92,7 +92,7 @@ func TestPageOfRulesIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Rules
 
-A rule set defines what a node advises for a payment, in addition to the listings of its subjects. The hub publishes it for the whole network. ` + "`risknet rules lint FILE`" + ` checks a set, ` + "`risknet rules test FILE TESTS`" + ` runs its tests, ` + "`risknet rules facts`" + ` shows what a condition can read, ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
+A node answers a check from two sources: the listings about the payer, the payee and other parties, and the rule set. The hub publishes it for the whole network. ` + "`risknet rules lint FILE`" + ` checks a set, ` + "`risknet rules test FILE TESTS`" + ` runs its tests, ` + "`risknet rules facts`" + ` shows what a condition can read, ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
 
 ## A rule set
 
@@ -129,7 +129,7 @@ A condition that has several lines, or begins with a sign such as ` + "`!`" + ` 
 
 | phase | when |
 |---|---|
-| ` + "`pre`" + ` | 事前: before the payment, for example when a merchant is taken on; also what a check without a phase gets |
+| ` + "`pre`" + ` | 事前: before the payment, for example when a merchant is taken on. This is the default |
 | ` + "`in`" + ` | 事中: during the payment |
 | ` + "`post`" + ` | 事后: after the payment |
 
@@ -138,7 +138,7 @@ A condition that has several lines, or begins with a sign such as ` + "`!`" + ` 
 From mildest to strictest: ` + adviceOrder() + `.
 
 - Every rule of the phase is evaluated. The answer is the strictest advice among the rules that hold and the listings. An institution's own exception (` + "`risknet override`" + `) comes before both, unless an authority has listed the subject.
-- A rule that asks about listings advises no more than the network's policy allows for these listings ([sharing.md](sharing.md)).
+- If a rule reads listings, its advice is never stricter than the network's policy allows for these listings ([sharing.md](sharing.md)).
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 
 ## What a condition may use
@@ -200,15 +200,15 @@ A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nCounts, amounts, counterparties and habits are this node's own (`dynamics` in [config.md](config.md)) and differ between nodes. After a restart they go on, and at most the last minute is missing. For the first moments, while the node reads them back, its answers have a reason `input` that says so.\n" + velocityText)
+	page.WriteString("\nCounts, amounts, counterparties and habits are this node's own (`dynamics` in [config.md](config.md)) and differ between nodes. A restart keeps them, and at most the last minute is missing. For the first moments, while the node reads them back, its answers say so in a reason with the id `input`.\n" + velocityText)
 }
 
 const velocityText = `
-A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `, and is no part of the facts in its own answers then. A check within a day with the same ` + "`transaction_id`" + `, amount, currency and payee is about the same payment. Without a ` + "`transaction_id`" + `, or with a value that stands for none (` + "`null`, `0`, `N/A`" + `), it is one with the same payer, payee, amount and currency whose time is at most a minute apart: two real payments like that count as one. If payer, payee or amount is missing too, each check counts.
+A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. The facts in answers about this payment leave the payment itself out. A check within a day with the same ` + "`transaction_id`" + `, amount, currency and payee is about the same payment. Without a ` + "`transaction_id`" + `, or with a value that stands for none (` + "`null`, `0`, `N/A`" + `), two checks are about the same payment if they have the same payer, payee, amount and currency, and their times are at most a minute apart. So two real payments like that count as one. If payer, payee or amount is missing too, each check counts.
 
 - In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is a look-up and does not count, and neither does one for onboarding or an investigation.
 - The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the payers count: ` + "`device.parties_1h`" + ` is how many have paid with a device within an hour.
-- For each of ` + "`dynamics.subjects`" + ` a node has room for 32 payments, of 8 bytes each. A payment takes one place for each of its subjects that rules count. When all places are taken, the node forgets the oldest payments. It counts such a payment again if it is checked again.
+- A node has 32 times ` + "`dynamics.subjects`" + ` places for payments, of 8 bytes each. A payment takes one place for each of its subjects that rules count. When all places are taken, the node forgets the oldest payments. It counts such a payment again if it is checked again.
 `
 
 func writeWords(page *strings.Builder) {

@@ -31,7 +31,7 @@ func validateAccount(value string) error {
 			return errQuoted
 		}
 		if strings.IndexByte(value, '"') >= 0 || strings.IndexByte(value, '`') >= 0 {
-			return errMarked
+			return errQuotationMark
 		}
 		return nil
 	}

@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// errMarked is returned for quotation marks that TrimQuotationMarks does not remove.
-var errMarked = &fault{"has a quotation mark in it", "write the value without it", "含有引号，请去掉"}
+// errQuotationMark is returned for quotation marks that TrimQuotationMarks does not remove.
+var errQuotationMark = &fault{"has a quotation mark in it", "write the value without it", "含有引号，请去掉"}
 
 // quotePairs are the pairs of marks that programs and people put around a value.
 var quotePairs = [][2]string{{`="`, `"`}, {`b'`, `'`}, {`b"`, `"`}, {`"`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"”", "”"}, {"‘", "’"}, {"’", "’"}, {"＂", "＂"}, {"「", "」"}, {"『", "』"}, {"«", "»"}}
@@ -18,7 +18,7 @@ const openingMarks = "'‘’`"
 // TrimQuotationMarks removes the quotation marks that programs put around a value: "x", 'x', ="x", `x,
 // and b'x' from Python.
 func TrimQuotationMarks(raw string) string {
-	for range 3 { // a quoted value can be in a cell that is kept as text
+	for range 3 { // marks can be nested, as in '="x"
 		if raw == "" {
 			return ""
 		}
@@ -48,10 +48,11 @@ func trimMark(raw string) string {
 	return raw
 }
 
-// respellNumber checks a number from an acquirer or another system. It refuses quotation marks.
+// respellNumber returns a number from an acquirer or another system unchanged, because such numbers have
+// only one spelling. It refuses quotation marks.
 func respellNumber(raw string) (string, error) {
 	if strings.IndexByte(raw, '"') >= 0 || strings.IndexByte(raw, '`') >= 0 {
-		return "", errMarked
+		return "", errQuotationMark
 	}
 	return raw, nil
 }

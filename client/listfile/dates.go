@@ -23,7 +23,7 @@ var timeFields = func() map[string]bool {
 	return fields
 }()
 
-// The part with which the dates of a file begin.
+// The dates of a file begin with the day or with the month.
 const (
 	dayFirst   = "day"
 	monthFirst = "month"
@@ -44,9 +44,9 @@ func (r *RowReader) findDateOrder(rows []Row) {
 				continue
 			}
 			if parts := dayAndMonth.FindStringSubmatch(cell); parts != nil {
-				firstIsDay, secondIsDay := len(parts[1]) == 2 && parts[1] > "12", len(parts[3]) == 2 && parts[3] > "12"
-				seen[dayFirst] = seen[dayFirst] || firstIsDay && !secondIsDay
-				seen[monthFirst] = seen[monthFirst] || secondIsDay && !firstIsDay
+				firstExceeds12, secondExceeds12 := len(parts[1]) == 2 && parts[1] > "12", len(parts[3]) == 2 && parts[3] > "12"
+				seen[dayFirst] = seen[dayFirst] || firstExceeds12 && !secondExceeds12
+				seen[monthFirst] = seen[monthFirst] || secondExceeds12 && !firstExceeds12
 			}
 		}
 	}
@@ -67,7 +67,7 @@ func (r *RowReader) normaliseTimes(row *Row) {
 	}
 	r.countAmount(row)
 	if r.dateOrder != "" {
-		r.orderDates(row)
+		r.rewriteDates(row)
 	}
 	r.fillMissingDate(row.Cells)
 	for i, cell := range row.Cells {
@@ -77,9 +77,9 @@ func (r *RowReader) normaliseTimes(row *Row) {
 	}
 }
 
-// orderDates rewrites the dates of a row, in which the day and the month have the order that
+// rewriteDates rewrites the dates of a row as 2026-01-31. It reads day and month in the order that
 // findDateOrder has found.
-func (r *RowReader) orderDates(row *Row) {
+func (r *RowReader) rewriteDates(row *Row) {
 	for i, cell := range row.Cells {
 		if !timeFields[r.Columns[i].Field] {
 			continue

@@ -89,7 +89,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, list []*apiv1.StatusRow) e
 	for _, warning := range append(endingCertificates(list, time.Now()), missingReporterWarnings(list)...) {
 		note(cmd, "%s", warning)
 	}
-	noteAlarms(cmd, list)
+	printAlarms(cmd, list)
 	for _, r := range list {
 		if r.ExceptionsAlone {
 			note(cmd, "warning: %s has reached no other node of %s since it started, so its exceptions (risknet override) may be old; start another one", r.Name, r.Institution)

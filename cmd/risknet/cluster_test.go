@@ -48,7 +48,7 @@ func TestAlarmOfSeveralNodesIsPrintedOnce(t *testing.T) {
 	row := func(name string, alarms ...string) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: name, Institution: "acme", Alarms: alarms}
 	}
-	noteAlarms(cmd, []*apiv1.StatusRow{row("n1", "the disk is full"), row("n2"), row("n3", "the clock is wrong", "the disk is full")})
+	printAlarms(cmd, []*apiv1.StatusRow{row("n1", "the disk is full"), row("n2"), row("n3", "the clock is wrong", "the disk is full")})
 	if want := "warning: n1 (acme), n3 (acme): the disk is full\nwarning: n3 (acme): the clock is wrong\n"; output.String() != want {
 		t.Errorf("got %s; want %s", output, want)
 	}

@@ -9,10 +9,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// noteAlarms prints the alarms of all nodes. If several nodes have the same alarm, it prints the
+// printAlarms prints the alarms of all nodes. If several nodes have the same alarm, it prints the
 // alarm once, with the names of the nodes.
-func noteAlarms(cmd *cobra.Command, list []*apiv1.StatusRow) {
-	if warning := severalLeadersWarning(list); warning != "" && !areTwoNetworksReported(list) {
+func printAlarms(cmd *cobra.Command, list []*apiv1.StatusRow) {
+	if warning := severalLeadersWarning(list); warning != "" && !hasTwoNetworksAlarm(list) {
 		note(cmd, "warning: %s", warning)
 	}
 	var alarms []string // each alarm once, in the order of the nodes

@@ -22,8 +22,8 @@ func severalLeadersWarning(list []*apiv1.StatusRow) string {
 	return strings.Join(leaders, " and ") + " lead at the same time. If that lasts longer than a few seconds, there are two networks under one name, and each lacks the commands of the other. Choose the network that goes on. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each, and start them"
 }
 
-// areTwoNetworksReported reports whether a node's alarm already says that two networks have one name.
-func areTwoNetworksReported(list []*apiv1.StatusRow) bool {
+// hasTwoNetworksAlarm reports whether a node's alarm already says that two networks have one name.
+func hasTwoNetworksAlarm(list []*apiv1.StatusRow) bool {
 	return slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool {
 		return slices.ContainsFunc(r.Alarms, func(alarm string) bool { return strings.Contains(alarm, "two networks run under one name") })
 	})

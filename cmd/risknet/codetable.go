@@ -72,8 +72,8 @@ func askLine(cmd *cobra.Command, question string, args ...any) (string, error) {
 	}
 }
 
-// riskTypeFlag is the value of a flag for a risk type: a number or a name. Its type is called
-// uint32, because earlier releases accepted only numbers.
+// riskTypeFlag is the value of a flag for a risk type: a number or a name. Its method Type
+// returns "uint32", because earlier releases accepted only numbers.
 type riskTypeFlag struct{ text string }
 
 func (f *riskTypeFlag) Set(text string) error {
@@ -136,8 +136,8 @@ func (t *typeReader) replaceName(texts fields.Texts) error {
 	return err
 }
 
-// If all subjects of --subject are persons, the number of --code may mean a risk type of persons.
-// chooseCodeTable then asks the user. Without a terminal, it prints a warning, and the number
+// chooseCodeTable asks the user what the value of --code means, if all subjects are persons and the
+// value can be a risk type of persons. Without a terminal, it prints a warning, and the number
 // counts as a type of merchants.
 func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	subjects, err := cmd.Flags().GetStringArray("subject")

@@ -25,13 +25,13 @@ type reader struct {
 // record is a whole record and its place in the segment.
 type record struct {
 	start, end int64
-	at         int64
+	at         int64 // time of the record
 	keys       [2]uint64
 	data       []byte
 }
 
-// record returns the record at this offset. If only its data is damaged, found has no data, but the
-// end of the record. If its head is damaged, the end is 0.
+// record returns the record at this offset. If only the record's data is damaged, ok is false, but
+// found.end is set, so the caller can skip the record. If the record's head is damaged, found.end is 0.
 func (r *reader) record(start int64) (found record, ok bool) {
 	b := r.bytes(start, headBytes)
 	if b == nil || !isValidHead(b, positionOf(r.number, start)) {
@@ -70,8 +70,8 @@ func (r *reader) bytes(start int64, n int) []byte {
 }
 
 // read fills data. Bytes that the disk cannot read become zeros, so that callers see them as damaged
-// records. After each error read skips twice as many bytes as before, because a failing disk may take
-// seconds for each error.
+// records. A failing disk may take seconds for each error, so the number of skipped bytes doubles
+// with each error.
 func (r *reader) read(start int64, n int) {
 	r.data, r.begin = slices.Grow(r.data[:0], n)[:n], start
 	for rest := r.data; len(rest) > 0; {

@@ -26,20 +26,20 @@ const (
 	maxPayers = 1 << 20
 	// saveInterval is the time between two saves. A crash loses the payers that the node has
 	// learned since the last save. A node that has just started saves after firstSaveDelay. Each
-	// node also saves when a rule set becomes active, because the brake counts only payments of
-	// payers who were known before.
+	// node also saves when a rule set becomes active. The brake counts only payers who were known at
+	// that moment, so a crash must not lose them.
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
-	// forgetDays is the number of days in which the node forgets each payer once. Each day, it
-	// forgets the payers in another part of the table. It learns a payer again from the next
-	// payment. Payers of a rule set's first day are added to the table a day later.
+	// forgetDays is the number of parts of the table. Each day, the node clears the next part, so no
+	// payer is remembered for longer. A payer's next payment adds him again. The number is less than
+	// the retention time, because payers of a rule set's first day enter the table a day late.
 	forgetDays = check.IdleMillis/dayMillis - 2
 	dayMillis  = int64(24 * time.Hour / time.Millisecond)
 )
 
-// payers are the payers of whom the node has allowed a payment. A payer who first pays on the first day of
-// a rule set is known only when the day is over, or when the next set becomes active. Otherwise somebody
-// could invent payers, and make the node brake a good rule with their payments.
+// payers remembers everybody who has made an allowed payment at this node. The brake takes a new rule back if
+// it stops too many of them. A payer who first pays on the first day of a rule set is known only when the day
+// is over, or when the next set becomes active. Otherwise, invented payers could make the node take a good rule back.
 type payers struct {
 	path string
 	log  *slog.Logger
@@ -57,8 +57,8 @@ type payers struct {
 	day     int64 // payers were forgotten up to this day, in days since 1970
 }
 
-// subjectKey returns the key of the subject's first token (a keyed hash), which stands for the subject
-// itself. The further tokens stand for its domain, or are of another epoch.
+// subjectKey returns the number under which the table has a subject. It uses the subject's first token (the
+// hash of its identifier). Further tokens are hashes of a part of the identifier, or were made with another key.
 func subjectKey(s *check.Subject) uint64 {
 	if len(s.Asked) == 0 {
 		return 0
@@ -110,8 +110,8 @@ func (p *payers) has(s *check.Subject) bool {
 	return false
 }
 
-// startRuleSet is called when a rule set becomes active. If its hash is new, the payers of the day
-// before are known from now on.
+// startRuleSet is called when a rule set becomes active. If the first day of the previous set is
+// not over yet, the payers of that day become known now.
 func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
