@@ -28,6 +28,19 @@ const (
 	MaxDayAgeDays = 800
 )
 
+const (
+	// FirstProtocolWithWalletNames is the protocol from which on the totals of a day name foreign
+	// wallets. The hash of such a day is of another text, which older programs cannot verify.
+	FirstProtocolWithWalletNames = 8
+	// FirstProtocolWithEarlierTotals is the protocol from which on the hub can close EarlierTotalsDay.
+	FirstProtocolWithEarlierTotals = 8
+	// EarlierTotalsDay is no real day. The hub closes it with the totals of all payments from before
+	// the first closed day. Older protocols refuse it, like each day before 2001.
+	EarlierTotalsDay = 19991231
+	// EarlierTotalsDate is EarlierTotalsDay as a date.
+	EarlierTotalsDate = "1999-12-31"
+)
+
 // Kind returns [KindCloseDays].
 func (*CloseDays) Kind() CommandKind { return KindCloseDays }
 
@@ -113,7 +126,7 @@ func (p *CloseDays) apply(s *step) error {
 		if i > 0 && d.Day <= p.Days[i-1].Day {
 			return refuse(BadField, "days", "must be in order, each once")
 		}
-		if err := d.validate(s.now); err != nil {
+		if err := d.validate(s); err != nil {
 			return err
 		}
 		closed[i] = &ClosedDay{Reporter: s.cmd.Author, DayCommitment: DayCommitment{Day: d.Day}}
@@ -134,12 +147,15 @@ func (p *CloseDays) apply(s *step) error {
 	return nil
 }
 
-func (d *DayCommitment) validate(now int64) error {
+func (d *DayCommitment) validate(s *step) error {
 	start, isDay := d.start()
+	isEarlierTotals := d.Day == EarlierTotalsDay && s.net.Protocol >= FirstProtocolWithEarlierTotals
 	switch {
-	case !isDay:
+	case isEarlierTotals && !s.isHub():
+		return refuse(NotPermitted, "days", "only the hub enters the totals from before the first closed day")
+	case !isEarlierTotals && !isDay:
 		return refuse(BadField, "days", "%d is not a date; write it as 20261203", d.Day)
-	case start > now+dayMillis || start < now-MaxDayAgeDays*dayMillis:
+	case !isEarlierTotals && (start > s.now+dayMillis || start < s.now-MaxDayAgeDays*dayMillis):
 		return refuse(BadField, "days", "%d is in the future, or more than %d days old", d.Day, MaxDayAgeDays)
 	case d.Version == 0 || d.Hash == (Hash{}):
 		return refuse(BadField, "days", "%d lacks its version or its hash", d.Day)

@@ -46,3 +46,35 @@ func TestCorrectionOfAClosedDayNeedsAHigherVersion(t *testing.T) {
 		}
 	}
 }
+
+// Nodes of protocol 7 refuse the day of the earlier totals as a date that does not exist. Newer nodes
+// must do the same until the protocol is raised.
+func TestOnlyTheHubEntersEarlierTotalsFromProtocol8On(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		protocol uint32
+		author   actor
+		day      DayCommitment
+		want     Refusal
+	}{
+		{"the hub under protocol 7", 7, hub, DayCommitment{EarlierTotalsDay, 1, Hash{1}}, BadField},
+		{"a member under protocol 7", 7, acquirer, DayCommitment{EarlierTotalsDay, 1, Hash{1}}, BadField},
+		{"the hub", 8, hub, DayCommitment{EarlierTotalsDay, 1, Hash{1}}, Accepted},
+		{"a member", 8, acquirer, DayCommitment{EarlierTotalsDay, 1, Hash{1}}, NotPermitted},
+		{"the hub without a hash", 8, hub, DayCommitment{EarlierTotalsDay, 1, Hash{}}, BadField},
+		{"the hub with the day before", 8, hub, DayCommitment{EarlierTotalsDay - 1, 1, Hash{1}}, BadField},
+	} {
+		network := newTestNetwork(t)
+		network.raiseProtocol(c.protocol)
+		got := Accepted
+		if res := network.signAndApply(network.command(c.author, 1, &CloseDays{Days: []DayCommitment{c.day}}), nil); res.Refusal != nil {
+			got = res.Refusal.Kind
+		}
+		if got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
+	if DayNumber(EarlierTotalsDate) != EarlierTotalsDay {
+		t.Errorf("%s is not the day %d", EarlierTotalsDate, EarlierTotalsDay)
+	}
+}
