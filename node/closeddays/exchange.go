@@ -91,18 +91,27 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, exchange 
 	if _, err := offerDays(ctx, service, nil); err != nil {
 		return err
 	}
-	now := k.Now()
-	from, until := now.AddDate(0, 0, -maxDaySpan+2).Format(time.DateOnly), now.AddDate(0, 0, 1).Format(time.DateOnly)
+	tomorrow := k.Now().AddDate(0, 0, 1)
 	if !exchange.fetched {
-		if err := k.fetch(ctx, service, node.Institution, from, until); err != nil {
+		if err := k.fetchAll(ctx, service, node.Institution, tomorrow); err != nil {
 			return err
 		}
 		exchange.fetched = true
 	}
-	files, err := k.days.newest(from, until, k.Institution())
+	files, err := k.days.newest(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())
 	if err != nil {
 		return err
 	}
+	for part := range slices.Chunk(files, maxDaysAtOnce) {
+		if err := k.send(ctx, service, part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// send offers days to another node, and sends the days that the other node lacks.
+func (k *Keeper) send(ctx context.Context, service apiv1.FiguresClient, files []dayFile) error {
 	var offer []*apiv1.ClosedDay
 	for _, file := range files {
 		if day := k.days.read(file); day != nil {
@@ -128,6 +137,16 @@ func offerDays(ctx context.Context, service apiv1.FiguresClient, days []*apiv1.C
 	defer cancel()
 	out, err := service.KeepDays(ctx, &apiv1.KeepDaysRequest{Days: days})
 	return out.GetWanted(), err
+}
+
+// fetchAll fetches the days of all years up to the given day, because reports have totals since launch.
+func (k *Keeper) fetchAll(ctx context.Context, service apiv1.FiguresClient, nodeInstitution string, last time.Time) error {
+	for ; last.Format(time.DateOnly) >= risk.EarlierTotalsDate; last = last.AddDate(0, 0, -maxDaySpan) {
+		if err := k.fetch(ctx, service, nodeInstitution, last.AddDate(0, 0, 1-maxDaySpan).Format(time.DateOnly), last.Format(time.DateOnly)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fetch stores the days that this node lacks and another node has. It accepts all days from the institution's own

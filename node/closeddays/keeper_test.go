@@ -127,3 +127,30 @@ func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
 		t.Errorf("a day of another institution: %v", err)
 	}
 }
+
+// Totals since launch need all days, also if they are older than the days that one request can have.
+func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
+	nodes, want := newTestNodes(t), []string{risk.EarlierTotalsDate}
+	for _, daysAgo := range []int{3000, 2*maxDaySpan - 1, maxDaySpan, maxDaySpan - 1, maxDaySpan - 2, 1} {
+		want = append(want, noon.AddDate(0, 0, -daysAgo).Format(time.DateOnly))
+	}
+	for _, date := range want {
+		if _, err := nodes["one"].KeepDays(callerContext(t, "member", identity.RoleMember), newDay(date, noon)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // the first fetches, the second sends
+		nodes[step.receiver].Config.Data = t.TempDir()
+		if err := nodes[step.caller].exchangeAll(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		files, err := nodes[step.receiver].days.newest("", "9999", "")
+		var dates []string
+		for _, file := range files {
+			dates = append(dates, file.date)
+		}
+		if err != nil || !slices.Equal(dates, want) {
+			t.Errorf("%s has %v (%v), want %v", step.receiver, dates, err, want)
+		}
+	}
+}
