@@ -13,7 +13,7 @@ import (
 )
 
 // Figure is the number and the total amount of payments that have the same rail, channel, scene,
-// country and currency ([Words]).
+// country, currency and wallet ([Words]).
 type Figure struct {
 	Words
 	Count  int64 `json:"count"`
@@ -34,11 +34,27 @@ type Day struct {
 
 // Commits returns the text whose hash an institution publishes in the ledger when it closes the
 // day. Without the random salt in the text, others could find the figures by hashing guesses.
-func (d *Day) Commits() []byte {
-	text := fmt.Appendf(nil, "%s\n%d\n%x\n", d.Date, d.Version, d.Salt)
-	for i := range d.Figures {
-		f := &d.Figures[i]
-		text = fmt.Appendf(text, "%q %q %q %q %q %d %d\n", f.Rail, f.Channel, f.Scene, f.Country, f.Currency, f.Count, f.Amount)
+//
+// The text has two formats, and neither can change. A day without names of wallets has the first
+// one, so it has the same hash in all releases. The second format begins with a line of its own, and
+// has the wallet in each figure. Programs of older protocols do not know it, and would report that
+// the day does not match its hash.
+func (d *Day) Commits() (text []byte) {
+	hasWallets := d.HasWallets()
+	if hasWallets {
+		text = []byte("closed day 2\n")
+	}
+	return appendFigures(fmt.Appendf(text, "%s\n%d\n%x\n", d.Date, d.Version, d.Salt), d.Figures, hasWallets)
+}
+
+func appendFigures(text []byte, list []Figure, withWallets bool) []byte {
+	for i := range list {
+		f := &list[i]
+		text = fmt.Appendf(text, "%q %q %q %q %q ", f.Rail, f.Channel, f.Scene, f.Country, f.Currency)
+		if withWallets { // in hex, because %q depends on the version of Unicode
+			text = fmt.Appendf(text, "[%x] ", f.Wallet)
+		}
+		text = fmt.Appendf(text, "%d %d\n", f.Count, f.Amount)
 	}
 	return text
 }
@@ -57,15 +73,21 @@ func (d *Day) Valid() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
 		return fmt.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
 	}
-	if len(d.Figures) > maxFigures {
-		return fmt.Errorf("figures: there are %d; at most %d are possible", len(d.Figures), maxFigures)
+	return validateFigures(d.Figures, maxSum)
+}
+
+// validateFigures validates figures whose counts and amounts may be as large as limit, and replaces
+// their unknown words.
+func validateFigures(list []Figure, limit int64) error {
+	if len(list) > maxFigures {
+		return fmt.Errorf("figures: there are %d; at most %d are possible", len(list), maxFigures)
 	}
-	for i := range d.Figures {
-		f := &d.Figures[i]
+	for i := range list {
+		f := &list[i]
 		if err := f.valid(); err != nil {
 			return err
 		}
-		if f.Count <= 0 || f.Amount < 0 || f.Count > maxSum || f.Amount > maxSum {
+		if f.Count <= 0 || f.Amount < 0 || f.Count > limit || f.Amount > limit {
 			return errors.New("figures: a count or an amount is negative or too large")
 		}
 		f.replaceUnknown()
@@ -146,9 +168,13 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, at time.Tim
 		b.days, b.payments = map[string]map[Words]*Figure{}, map[[16]byte]countedPayment{}
 	}
 	date := at.Format(time.DateOnly)
-	figure := b.days[date][w]
 	id, earlier, isCounted := b.findPayment(transactionID, parties)
-	if isCounted && transactionID != "" {
+	isCounted = isCounted && transactionID != ""
+	if isCounted && earlier.amount == amount {
+		w = b.completeWallet(&earlier, date, w)
+	}
+	figure := b.days[date][w]
+	if isCounted {
 		if earlier.figure != figure || earlier.amount != amount {
 			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, w, amount))
 		}
@@ -170,6 +196,26 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, at time.Tim
 	return nil
 }
 
+// completeWallet handles a payment that is in two rows, if only one of them names the wallet. The
+// payment then counts under this wallet. completeWallet returns the words of the second row.
+func (b *Book) completeWallet(earlier *countedPayment, date string, w Words) Words {
+	unnamed := w
+	unnamed.Wallet = ""
+	switch {
+	case w.Wallet == "":
+		w.Wallet = earlier.figure.Wallet
+	case earlier.figure == b.days[date][unnamed]:
+		if earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count-1, earlier.figure.Amount-earlier.amount; earlier.figure.Count == 0 {
+			delete(b.days[date], unnamed)
+		}
+		if earlier.figure = b.days[date][w]; earlier.figure == nil {
+			earlier.figure = b.newFigure(date, w)
+		}
+		earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count+1, addCapped(earlier.figure.Amount, earlier.amount)
+	}
+	return w
+}
+
 // describeDifferences names the details in which a payment differs from an earlier one with the
 // same transaction id.
 func (b *Book) describeDifferences(earlier countedPayment, date string, w Words, amount int64) string {
@@ -181,7 +227,7 @@ func (b *Book) describeDifferences(earlier countedPayment, date string, w Words,
 		differences = append(differences, "day")
 	}
 	for _, word := range []struct{ name, before, now string }{{"currency", words.Currency, w.Currency}, {"rail", words.Rail, w.Rail}, {"channel", words.Channel, w.Channel},
-		{"scene", words.Scene, w.Scene}, {"country", words.Country, w.Country}} {
+		{"scene", words.Scene, w.Scene}, {"country", words.Country, w.Country}, {"wallet", words.Wallet, w.Wallet}} {
 		if word.before != word.now {
 			differences = append(differences, fmt.Sprintf("%s (%s, and here %s)", word.name, cmp.Or(word.before, "none"), cmp.Or(word.now, "none")))
 		}
@@ -219,5 +265,6 @@ func (b *Book) Days() (days []Day) {
 }
 
 func (w *Words) compare(o *Words) int {
-	return cmp.Or(cmp.Compare(w.Rail, o.Rail), cmp.Compare(w.Channel, o.Channel), cmp.Compare(w.Scene, o.Scene), cmp.Compare(w.Country, o.Country), cmp.Compare(w.Currency, o.Currency))
+	return cmp.Or(cmp.Compare(w.Rail, o.Rail), cmp.Compare(w.Channel, o.Channel), cmp.Compare(w.Scene, o.Scene), cmp.Compare(w.Country, o.Country),
+		cmp.Compare(w.Currency, o.Currency), cmp.Compare(w.Wallet, o.Wallet))
 }

@@ -122,7 +122,7 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name, table := range map[string][]Line{"all": m.All, "by institution": m.By, "rails": m.Rails, "scenes": m.Scenes, "wallets": m.Wallets} {
+		for name, table := range map[string][]Line{"all": m.All, "by institution": m.By, "rails": m.Rails, "rails by channel": m.RailChannels, "scenes": m.Scenes, "wallets": m.Wallets} {
 			got, sums := map[string]Total{}, want
 			if name == "wallets" {
 				sums = wantAbroad
@@ -165,7 +165,7 @@ func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
 			if (got.Change == nil) != (c.want.Change == nil) || got.Change != nil && *got.Change != *c.want.Change {
 				t.Errorf("the change is %+v, want %+v", got.Change, c.want.Change)
 			}
-			if got.Change, c.want.Change = nil, nil; got != c.want {
+			if got.Change, c.want.Change, got.SinceLaunch = nil, nil, (Total{}); got != c.want {
 				t.Errorf("the line is %+v, want %+v", got, c.want)
 			}
 		})
@@ -265,7 +265,8 @@ func TestWrongDayDoesNotChangeOtherFigures(t *testing.T) {
 		}
 	}
 
-	oddDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Words{"<script>", "13800138000", "domestic", "TH", "CNY"}, 1, 1}}}
+	oddDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Words{"<script>", "13800138000", "domestic", "TH", "CNY", "K"}, 1, 1},
+		{Words{Scene: "inbound", Currency: "CNY", Wallet: "13800138000"}, 1, 1}, {Words{Scene: "inbound", Currency: "CNY", Wallet: "<script>"}, 1, 1}}}
 	if err := oddDay.Valid(); err != nil {
 		t.Fatal(err) // a newer program can send rails that this one does not know
 	}

@@ -26,8 +26,8 @@ var knownNames = map[string]name{Checked: {"Payments checked", "风险查询交�
 	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredDue: {"Complaints answered in time", "按期答复的申诉"}}
 
-// knownTable returns the table of the figures in Month.Known. It returns nil if there are none.
-func (m *Month) knownTable(l Language) *Table {
+// KnownTable returns the table of the figures in Month.Known. It returns nil if there are none.
+func (m *Month) KnownTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil
 	}

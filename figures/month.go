@@ -1,7 +1,6 @@
 package figures
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -13,24 +12,32 @@ import (
 // Month is the report of one month, about one institution or several. An institution closes a day
 // when it sends the figures of that day.
 type Month struct {
-	Name         string    `json:"month"`        // such as 2026-12
-	Institutions []string  `json:"institutions"` // institutions that have closed a day of the month
-	Days         int       `json:"days"`         // days of the month in the calendar
-	Closed       int       `json:"closed_days"`  // days that at least one institution has closed
-	Missing      []Remark  `json:"missing"`      // days that are over, but not closed
-	Corrected    []Remark  `json:"corrected"`    // days of which there is more than one version
-	Late         []Remark  `json:"late"`         // days that were first closed later than LateAfter
-	Unread       []Remark  `json:"unread"`       // closed days that cannot be read; they are in no total
-	Joined       []Remark  `json:"joined"`       // institutions that closed no day of the month before, if others did
-	Uncommitted  []Remark  `json:"uncommitted"`  // days that do not match their hash in the ledger
-	Known        []Known   `json:"known"`        // figures from the network's own data
-	All          []Line    `json:"all"`          // a line for each currency
-	By           []Line    `json:"by_institution"`
-	Rails        []Line    `json:"rails"`
-	Scenes       []Line    `json:"scenes"`
-	Wallets      []Line    `json:"wallets"` // payments with foreign wallets or abroad, by country
-	Daily        []DaySum  `json:"daily"`
-	start        time.Time // start of the month
+	Name         string   `json:"month"`        // such as 2026-12
+	Institutions []string `json:"institutions"` // institutions that have closed a day of the month
+	Days         int      `json:"days"`         // days of the month in the calendar
+	Closed       int      `json:"closed_days"`  // days that at least one institution has closed
+	Missing      []Remark `json:"missing"`      // days that are over, but not closed
+	Corrected    []Remark `json:"corrected"`    // days of which there is more than one version
+	Late         []Remark `json:"late"`         // days that were first closed later than LateAfter
+	Unread       []Remark `json:"unread"`       // closed days that cannot be read; they are in no total
+	Joined       []Remark `json:"joined"`       // institutions that closed no day of the month before, if others did
+	Uncommitted  []Remark `json:"uncommitted"`  // days that do not match their hash in the ledger
+	Known        []Known  `json:"known"`        // figures from the network's own data
+	All          []Line   `json:"all"`          // a line for each currency
+	By           []Line   `json:"by_institution"`
+	Rails        []Line   `json:"rails"`
+	Scenes       []Line   `json:"scenes"`
+	Wallets      []Line   `json:"wallets"` // payments with foreign wallets or abroad, by country
+	Daily        []DaySum `json:"daily"`
+
+	// The first chapter has the following tables. Their lines have totals since launch.
+	RailChannels      []Line `json:"rail_channels"`
+	ForeignWallets    []Line `json:"foreign_wallets"`     // inbound payments, by wallet and country
+	AllForeignWallets []Line `json:"all_foreign_wallets"` // their sum in each currency
+	Launch            Launch `json:"launch"`
+
+	start              time.Time // start of the month
+	walletsPartlyNamed bool      // see monthCounter.areWalletsPartlyNamed
 }
 
 // LateAfter is the time that an institution has to close a day, counted from the end of the day.
@@ -38,7 +45,8 @@ const LateAfter = 24 * time.Hour
 
 // Line is a row of the report.
 type Line struct {
-	Of       string  `json:"of"` // rail, scene or institution that the line is about
+	Of       string  `json:"of"` // rail, scene, wallet or institution that the line is about
+	Channel  string  `json:"channel,omitempty"`
 	Country  string  `json:"country,omitempty"`
 	Currency string  `json:"currency"`
 	Count    int64   `json:"count"`
@@ -47,6 +55,8 @@ type Line struct {
 	Daily    Average `json:"daily"`
 	Change   *Change `json:"change"` // null if the two months cannot be compared
 	Sum      Total   `json:"since_january"`
+	// SinceLaunch is set in the tables of the first chapter, and in All and Rails of [Month].
+	SinceLaunch Total `json:"since_launch,omitzero"`
 }
 
 // Average is a daily average. It is rounded, and a half is rounded up.
@@ -83,9 +93,9 @@ func parseMonth(month string) (time.Time, error) {
 	return start, nil
 }
 
-// Span returns the first and the last day that the report of a month needs. The first day is in
-// January, because the report has totals since then. For the report of January itself, it is in the
-// month before.
+// Span returns the first and the last day that the report of a month needs, apart from the totals
+// since launch. The first day is in January, because the report has totals since then. For the
+// report of January itself, it is in the month before.
 func Span(month string) (from, to string, err error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -102,38 +112,22 @@ func (t *Total) add(f *Figure) {
 	t.Count, t.Amount = addCapped(t.Count, f.Count), addCapped(t.Amount, f.Amount)
 }
 
-// lineKey identifies a line.
-type lineKey struct{ name, country, currency string }
-
-// lineSums has the totals of one line: for the month, for the month before, and from January to the
-// end of the month.
-type lineSums struct{ month, monthBefore, year Total }
-
-// monthCounter collects the sums for the report of a month.
-type monthCounter struct {
-	month, monthBefore string
-	closedDays         dayCounts                // days that at least one institution has closed
-	ownDays            map[string]dayCounts     // closed days of each institution
-	isComparable       bool                     // the same institutions have closed days in both months
-	tables             [5]map[lineKey]*lineSums // for All, By, Rails, Scenes and Wallets of Month
+// Report returns the report of a month. The argument days has the newest version of each closed day
+// up to the end of the month. The argument unread has the days that were closed, but cannot be read.
+func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, error) {
+	return ReportSinceLaunch(month, nil, days, unread, now)
 }
 
-// dayCounts has the number of closed days in the month, and in the month before.
-type dayCounts struct{ month, monthBefore int }
-
-// Report returns the report of a month. The argument days has the newest version of each day that
-// the report needs (see [Span]). The argument unread has the days that were closed, but cannot be
-// read.
-func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, error) {
+// ReportSinceLaunch is [Report] with earlier totals, which may be nil. Closed days that the earlier
+// totals include are not added to the totals since launch again. If the earlier totals end after the
+// month, they are left out, because they cannot be divided.
+func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {
 		return nil, err
 	}
 	m := &Month{Name: month, Institutions: []string{}, Daily: []DaySum{}, Joined: []Remark{}, Uncommitted: []Remark{}, Known: []Known{}, start: start, Days: start.AddDate(0, 1, -1).Day()}
-	c := &monthCounter{month: month, monthBefore: start.AddDate(0, -1, 0).Format("2006-01")}
-	for i := range c.tables {
-		c.tables[i] = map[lineKey]*lineSums{}
-	}
+	c := newMonthCounter(start, earlier)
 	unread = slices.Clone(unread)
 	for i := range unread {
 		unread[i].Institution = printable(unread[i].Institution)
@@ -178,9 +172,7 @@ func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, e
 		m.Daily = append(m.Daily, *daily[date])
 	}
 	m.Closed, c.closedDays = len(daily), dayCounts{len(daily), len(daysBefore)}
-	for i, table := range []*[]Line{&m.All, &m.By, &m.Rails, &m.Scenes, &m.Wallets} {
-		*table = c.sortedLines(c.tables[i], table == &m.By)
-	}
+	c.fillTables(m)
 	return m, nil
 }
 
@@ -222,66 +214,6 @@ func (s *DaySum) add(d *Day) {
 			s.Amount = addCapped(s.Amount, f.Amount)
 		}
 	}
-}
-
-// add adds the figures of a day to each table.
-func (c *monthCounter) add(d *Day) {
-	dayMonth := d.Date[:len(c.month)]
-	for i := range d.Figures {
-		f := &d.Figures[i]
-		keys := [5]lineKey{{"", "", f.Currency}, {d.Institution, "", f.Currency}, {f.Rail, "", f.Currency}, {f.reportScene(), "", f.Currency}, {f.Scene, f.Country, f.Currency}}
-		for table, k := range keys {
-			if table == 4 && f.Scene == "domestic" { // the table Wallets has only payments across borders
-				continue
-			}
-			s := c.tables[table][k]
-			if s == nil {
-				s = &lineSums{}
-				c.tables[table][k] = s
-			}
-			if dayMonth == c.month {
-				s.month.add(f)
-			}
-			if dayMonth == c.monthBefore {
-				s.monthBefore.add(f)
-			}
-			if dayMonth[:4] == c.month[:4] && dayMonth <= c.month {
-				s.year.add(f)
-			}
-		}
-	}
-}
-
-// sortedLines returns the rows of a table. Rows in yuan come first, then rows in other currencies.
-// For each currency, the largest amounts come first. The averages of an institution are over its
-// own closed days.
-func (c *monthCounter) sortedLines(table map[lineKey]*lineSums, byInstitution bool) []Line {
-	lines := []Line{}
-	for k, s := range table {
-		if s.month.Count == 0 && s.year.Count == 0 && s.monthBefore.Count == 0 {
-			continue
-		}
-		days, isComparable := c.closedDays, c.isComparable
-		if byInstitution {
-			days, isComparable = c.ownDays[k.name], true
-		}
-		line := Line{Of: k.name, Country: k.country, Currency: k.currency, Count: s.month.Count, Amount: s.month.Amount, Sum: s.year, Days: days.month,
-			Daily: Average{average(s.month.Count, days.month), average(s.month.Amount, days.month)}}
-		if isComparable && s.monthBefore.Count > 0 && s.monthBefore.Amount > 0 && days.month > 0 {
-			line.Change = &Change{changePerMille(s.month.Count, days.month, s.monthBefore.Count, days.monthBefore), changePerMille(s.month.Amount, days.month, s.monthBefore.Amount, days.monthBefore)}
-		}
-		lines = append(lines, line)
-	}
-	slices.SortFunc(lines, func(a, b Line) int {
-		if (a.Currency == "CNY") != (b.Currency == "CNY") {
-			if a.Currency == "CNY" {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(a.Currency, b.Currency), cmp.Compare(b.Amount, a.Amount), cmp.Compare(b.Sum.Amount, a.Sum.Amount), cmp.Compare(a.Of, b.Of), cmp.Compare(a.Country, b.Country))
-	})
-	return lines
 }
 
 func average(sum int64, days int) int64 {

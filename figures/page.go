@@ -87,26 +87,88 @@ func (m *Month) headlines(l Language) (list []headline) {
 		if line.Change != nil {
 			countChange, amountChange = percent(line.Change.Count), percent(line.Change.Amount)
 		}
-		dailyCount := l.shortNumber(line.Daily.Count)
-		if line.Daily.Count < 100 {
-			dailyCount = line.formatDailyCount()
-		}
 		yuan := func(fen int64) string { return l.shortNumber(average(fen, 100)) }
 		list = []headline{{l.translate("Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("Amount, CNY"), yuan(line.Amount), ""},
-			{l.translate("Daily payments"), dailyCount, countChange}, {l.translate("Daily amount, CNY"), yuan(line.Daily.Amount), amountChange}}
+			{l.translate("Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("Daily amount, CNY"), yuan(line.Daily.Amount), amountChange}}
 	}
 	return list
+}
+
+// comparisonChart is a [Comparison] as bars that lie one below the other.
+type comparisonChart struct {
+	Title  string
+	Height int
+	Bars   []comparisonBar
+}
+
+// comparisonBar is one line in a chart. Y and Width are in the units of the chart's viewBox.
+type comparisonBar struct {
+	Y           int
+	Width       float64
+	Name, Value string
+	Shade       int // bars of one rail have the same shade
+}
+
+const (
+	longestBar = 330
+	rowStep    = 18
+	shades     = 2
+)
+
+// drawComparison returns the bars of a comparison, or nil if the comparison is nil.
+func drawComparison(c *Comparison, l Language, isShadedByRail bool) *comparisonChart {
+	if c == nil {
+		return nil
+	}
+	var highest int64
+	for _, line := range c.Lines {
+		highest = max(highest, line.Daily.Amount)
+	}
+	chart, shade := &comparisonChart{Title: c.Title, Height: len(c.Lines) * rowStep}, 0
+	for i, line := range c.Lines {
+		if isShadedByRail && i > 0 && line.Of != c.Lines[i-1].Of {
+			shade = (shade + 1) % shades
+		}
+		value := l.shortYuan(line.Daily.Amount)
+		if line.Change != nil {
+			value = l.format("%s (%s)", "%s（环比 %s）", value, percent(line.Change.Amount))
+		}
+		chart.Bars = append(chart.Bars, comparisonBar{i * rowStep, max(1, float64(line.Daily.Amount)/float64(highest)*longestBar), line.Name, value, shade})
+	}
+	return chart
+}
+
+// DailyTable returns the payments of each closed day as a table, or nil if no day is closed.
+func (m *Month) DailyTable(l Language) *Table {
+	if len(m.Daily) == 0 {
+		return nil
+	}
+	table := &Table{Title: l.translate("Day by day"), Texts: 1, Head: l.translateAll([]string{"Date", "Payments", "Amount, CNY"})}
+	for _, d := range m.Daily {
+		table.Rows = append(table.Rows, []string{d.Date, withCommas(d.Count), Money(d.Amount, "CNY")})
+	}
+	return table
+}
+
+// pageTable is a table with the titles of the two columns below each of its groups.
+type pageTable struct {
+	Table
+	Columns []string
 }
 
 // WriteHTML writes the report as one page that needs no other files and can be printed. The page
 // shows the date of the argument now as the day on which the report was made.
 func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
-	headings := []string{}
-	for _, group := range columnGroups {
-		headings = append(headings, l.translate(group))
+	forPage := func(tables ...Table) (list []pageTable) {
+		for _, table := range tables {
+			list = append(list, pageTable{table, l.translateAll(numberColumns[:2])})
+		}
+		return list
 	}
-	return page.Execute(w, map[string]any{"Language": map[Language]string{English: "en", Chinese: "zh-CN"}[l], "Title": m.title(l), "Month": m,
-		"Headlines": m.headlines(l), "Charts": m.Charts(l), "Tables": m.Tables(l), "Remarks": m.Remarks(l), "Groups": headings,
-		"Columns": []string{l.translate("Payments"), l.translate("Amount")}, "Text": l.translate, "Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days),
-		"Made": now.Format(time.DateOnly), "Note": l.translate(note)})
+	return page.Execute(w, map[string]any{"Language": l.choose(name{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Text": l.translate,
+		"Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),
+		"RailTable": forPage(existing(m.RailTable(l))...), "RailChart": drawComparison(m.RailComparison(l), l, true),
+		"WalletTable": forPage(existing(m.WalletTable(l))...), "WalletChart": drawComparison(m.WalletComparison(l), l, false),
+		"Charts": m.Charts(l), "Tables": forPage(m.FurtherTables(l)...), "Known": forPage(existing(m.KnownTable(l))...),
+		"Remarks": forPage(existing(m.Remarks(l))...), "Note": l.Explanation()})
 }

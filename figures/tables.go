@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -14,7 +15,14 @@ type Table struct {
 	Head  []string
 	Texts int // number of columns with text; the others have numbers
 	Rows  [][]string
+	// Groups are the headings above each two columns with numbers, if the table is [Table.Grouped].
+	Groups  []string
+	SumRows []int  // indexes of the rows that add up other rows
+	Note    string // text below the table
 }
+
+// IsSum reports whether the row with this index adds up other rows.
+func (t Table) IsSum(row int) bool { return slices.Contains(t.SumRows, row) }
 
 // numberColumns has the titles of the columns with numbers. Each of columnGroups is the heading
 // above two of them.
@@ -23,12 +31,27 @@ var (
 	columnGroups  = []string{"This month", "Daily average", "Change", "Since January"}
 )
 
-// Grouped reports whether the table has the columns in numberColumns. If so, it also gets the
-// headings in columnGroups.
+// Grouped reports whether the table has as many columns with numbers as numberColumns. If so, it
+// also gets the headings in Groups.
 func (t Table) Grouped() bool { return len(t.Head) == t.Texts+len(numberColumns) }
 
 // Tables returns the tables of the report that are not empty.
-func (m *Month) Tables(l Language) (tables []Table) {
+func (m *Month) Tables(l Language) []Table {
+	return slices.Concat(existing(m.RailTable(l), m.WalletTable(l)), m.FurtherTables(l), existing(m.KnownTable(l)))
+}
+
+// existing returns the tables that are not nil.
+func existing(list ...*Table) (tables []Table) {
+	for _, table := range list {
+		if table != nil {
+			tables = append(tables, *table)
+		}
+	}
+	return tables
+}
+
+// FurtherTables returns the tables of payments that follow the first chapter, except empty ones.
+func (m *Month) FurtherTables(l Language) (tables []Table) {
 	var byInstitution []Line
 	for _, line := range m.By {
 		if line.Currency == "CNY" && len(m.Institutions) > 1 { // with one institution, this table would repeat the first
@@ -52,17 +75,12 @@ func (m *Month) Tables(l Language) (tables []Table) {
 		if len(t.lines) == 0 {
 			continue
 		}
-		table := Table{Title: l.translate(t.title), Texts: len(t.textColumns) + 1}
-		for _, text := range append(append(t.textColumns, "Currency"), numberColumns...) {
-			table.Head = append(table.Head, l.translate(text))
-		}
+		table := Table{Title: l.translate(t.title), Texts: len(t.textColumns) + 1, Groups: l.translateAll(columnGroups)}
+		table.Head = l.translateAll(slices.Concat(t.textColumns, []string{"Currency"}, numberColumns))
 		for i := range t.lines {
-			table.Rows = append(table.Rows, append(t.textCells(&t.lines[i]), t.lines[i].numberCells()...))
+			table.Rows = append(table.Rows, append(t.textCells(&t.lines[i]), t.lines[i].numberCells(t.lines[i].Sum)...))
 		}
 		tables = append(tables, table)
-	}
-	if known := m.knownTable(l); known != nil {
-		tables = append(tables, *known)
 	}
 	return tables
 }
@@ -77,13 +95,22 @@ func (line *Line) formatDailyCount() string {
 	return fmt.Sprintf("%d.%d", tenths/10, tenths%10)
 }
 
-func (line *Line) numberCells() []string {
+// shortDailyCount is formatDailyCount with units for large numbers, such as 万.
+func (line *Line) shortDailyCount(l Language) string {
+	if line.Daily.Count < 100 {
+		return line.formatDailyCount()
+	}
+	return l.shortNumber(line.Daily.Count)
+}
+
+// numberCells returns the currency and the numbers of a line. The last two cells have the total.
+func (line *Line) numberCells(total Total) []string {
 	changes := []string{"–", "–"}
 	if line.Change != nil {
 		changes = []string{percent(line.Change.Count), percent(line.Change.Amount)}
 	}
 	return []string{line.Currency, withCommas(line.Count), Money(line.Amount, line.Currency), line.formatDailyCount(), Money(line.Daily.Amount, line.Currency), changes[0], changes[1],
-		withCommas(line.Sum.Count), Money(line.Sum.Amount, line.Currency)}
+		withCommas(total.Count), Money(total.Amount, line.Currency)}
 }
 
 // Remarks returns a table of all remarks about days. It returns nil if there are none.
@@ -117,7 +144,7 @@ func (m *Month) WriteCSV(w io.Writer, l Language) error {
 		tables = append(tables, *remarks)
 	}
 	out := csv.NewWriter(w)
-	_ = out.Write([]string{m.title(l)})
+	_ = out.Write([]string{m.Title(l)})
 	for _, t := range tables {
 		_ = out.Write([]string{""})
 		_ = out.Write([]string{t.Title})
@@ -131,6 +158,9 @@ func (m *Month) WriteCSV(w io.Writer, l Language) error {
 				}
 			}
 			_ = out.Write(row)
+		}
+		if t.Note != "" {
+			_ = out.Write([]string{t.Note})
 		}
 	}
 	out.Flush()

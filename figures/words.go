@@ -10,14 +10,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words describe a payment by its rail, channel, scene, country and currency. Each value is a fixed
-// word or code. Payments with the same words are added up in one [Figure].
+// Words describe a payment by its rail, channel, scene, country, currency and wallet. Each value is a
+// fixed word or code. Payments with the same words are added up in one [Figure].
 type Words struct {
 	Rail     string `json:"rail"`              // network that carries the payment; see [Rails]
 	Channel  string `json:"channel"`           // how the payer pays, as in a check, or empty
 	Scene    string `json:"scene"`             // domestic, inbound or outbound, as in a check
 	Country  string `json:"country,omitempty"` // the foreign country of an inbound or outbound payment
 	Currency string `json:"currency"`
+	Wallet   string `json:"wallet,omitempty"` // the payer's wallet in an inbound payment, such as kplus
 }
 
 // name has the name of a word in both languages.
@@ -49,10 +50,12 @@ var sceneNames = map[string]name{"inbound": {"Inbound: foreign wallet, used here
 // otherRails and otherChannels have words that other systems use, each with the word that means the
 // same in this package.
 var (
-	otherRails = map[string]string{"银联": "unionpay", "cup": "unionpay", "union_pay": "unionpay", "网联": "netsunion", "nucc": "netsunion", "epcc": "netsunion", "nets_union": "netsunion",
+	otherRails = map[string]string{"银联": "unionpay", "云闪付": "unionpay", "cup": "unionpay", "union_pay": "unionpay", "网联": "netsunion", "nucc": "netsunion", "epcc": "netsunion", "nets_union": "netsunion",
 		"跨境": "cross_border", "跨境网关": "cross_border", "跨境统一网关": "cross_border", "gateway": "cross_border", "数字人民币": "ecny", "e_cny": "ecny", "dcep": "ecny",
 		"行内": "own", "本行": "own", "on_us": "own", "其他": otherWord}
-	otherChannels = map[string]string{"线下": "offline"}
+	// A code counts as dynamic if the word does not say which kind it is. No report shows the kinds apart.
+	otherChannels = map[string]string{"线下": "offline", "扫码": "qr_dynamic", "条码": "qr_dynamic", "二维码": "qr_dynamic", "主扫": "qr_dynamic", "被扫": "qr_dynamic",
+		"付款码": "qr_dynamic", "qr": "qr_dynamic", "qr_code": "qr_dynamic", "code": "qr_dynamic"}
 )
 
 // findWord finds the word of this package that a text means, in any letter case. The map synonyms
@@ -103,7 +106,9 @@ func ParseScene(text string) (string, error) {
 
 // Fill sets the words that a file leaves out. The arguments are the countries of the payer's wallet
 // and of the merchant, from which Fill derives the scene. It derives the rail from the channel and
-// the scene. If they do not determine the rail, the rail is "other".
+// the scene. If they do not determine the rail, the rail is "other". A known foreign wallet at a
+// merchant here makes a payment inbound, unless its scene or the wallet's country is given. Only
+// inbound payments keep the name of their wallet.
 func (w *Words) Fill(wallet, merchant string) error {
 	isAbroad := func(country string) bool { return country != "" && country != "CN" }
 	if w.Scene == "" {
@@ -114,6 +119,8 @@ func (w *Words) Fill(wallet, merchant string) error {
 			w.Scene = "inbound"
 		case isAbroad(merchant):
 			w.Scene = "outbound"
+		case wallet == "" && wallets[w.Wallet].isForeign:
+			w.Scene, wallet = "inbound", wallets[w.Wallet].home
 		default:
 			w.Scene = "domestic"
 		}
@@ -123,6 +130,9 @@ func (w *Words) Fill(wallet, merchant string) error {
 		w.Country = wallet
 	case "outbound":
 		w.Country = merchant
+	}
+	if w.Scene != "inbound" {
+		w.Wallet = ""
 	}
 	if w.Country == "CN" {
 		return fmt.Errorf("scene: is %s, and the country of the foreign side is CN; correct one of them", w.Scene)
@@ -158,6 +168,7 @@ func (w *Words) valid() error {
 
 // replaceUnknown replaces rails and channels that this version does not know with "other". So their
 // payments still count, and no institution can write a text of its own into the report of others.
+// The hub can add wallets, so it keeps each name of a wallet that has the right form.
 func (w *Words) replaceUnknown() {
 	if _, isKnown := railNames[w.Rail]; !isKnown {
 		w.Rail = otherWord
@@ -167,6 +178,12 @@ func (w *Words) replaceUnknown() {
 	}
 	if w.Scene == "domestic" {
 		w.Country = ""
+	}
+	if w.Scene != "inbound" {
+		w.Wallet = ""
+	}
+	if w.Wallet != "" && !IsWalletName(w.Wallet) {
+		w.Wallet = OtherWallet
 	}
 }
 

@@ -110,6 +110,14 @@ func parseOperator(name string) (string, *walletOperator) {
 	return folded, nil
 }
 
+// WalletOperator returns the normal form of the name of a wallet's operator, such as kplus for K PLUS.
+// It is empty if the text cannot be such a name. isKnown reports whether this version knows the
+// operator without the directory of institution codes.
+func WalletOperator(name string) (normal string, isKnown bool) {
+	normal, known := parseOperator(name)
+	return normal, known != nil
+}
+
 func lookupOperator(name string) (folded string, operator *walletOperator) {
 	folded = foldOperator(name)
 	if operator = walletOperators[folded]; operator != nil {

@@ -1,0 +1,250 @@
+package figures
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// The first chapter of a report has each rail by channel, and then the foreign wallets by name. It
+// has them as tables, as sentences and as charts.
+
+// chapterChannels are the channels of the first chapter, in their order.
+var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherWord, ""}
+
+// chapterChannelNames has the names that reportSceneNames lacks, or has with another meaning.
+var chapterChannelNames = map[string]name{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
+
+// chapterChannel returns the channel in the first chapter. Static and dynamic codes count together.
+func (w *Words) chapterChannel() string {
+	switch w.Channel {
+	case "qr_static", "qr_dynamic":
+		return "code"
+	case "pos":
+		return w.Channel
+	}
+	return w.reportScene()
+}
+
+func (l Language) channelName(channel string) string {
+	if n, isKnown := chapterChannelNames[channel]; isKnown {
+		return l.choose(n)
+	}
+	return l.wordName(reportSceneNames, channel)
+}
+
+// sortByRailAndChannel brings lines into an order that is the same in each month.
+func sortByRailAndChannel(lines []Line) {
+	slices.SortFunc(lines, func(a, b Line) int {
+		return cmp.Or(compareCurrencies(a.Currency, b.Currency), slices.Index(Rails, a.Of)-slices.Index(Rails, b.Of),
+			slices.Index(chapterChannels, a.Channel)-slices.Index(chapterChannels, b.Channel))
+	})
+}
+
+// findLine returns the line with this name and currency, or nil.
+func findLine(lines []Line, of, currency string) *Line {
+	if at := slices.IndexFunc(lines, func(line Line) bool { return line.Of == of && line.Currency == currency }); at >= 0 {
+		return &lines[at]
+	}
+	return nil
+}
+
+func newChapterTable(l Language, title string, textColumns ...string) *Table {
+	table := &Table{Title: l.translate(title), Texts: len(textColumns) + 1, Groups: l.translateAll(slices.Concat(columnGroups[:3], []string{"Since launch"}))}
+	table.Head = l.translateAll(slices.Concat(textColumns, []string{"Currency"}, numberColumns[:6], []string{"Payments since launch", "Amount since launch"}))
+	return table
+}
+
+func (t *Table) addChapterRow(line *Line, texts ...string) {
+	t.Rows = append(t.Rows, append(texts, line.numberCells(line.SinceLaunch)...))
+}
+
+func (t *Table) addSumRow(line *Line, texts ...string) {
+	t.SumRows = append(t.SumRows, len(t.Rows))
+	t.addChapterRow(line, texts...)
+}
+
+// RailTable returns the table of rails by channel, with a sum for each rail that has several
+// channels, and for each currency. It returns nil if there are no payments.
+func (m *Month) RailTable(l Language) *Table {
+	lines := m.RailChannels
+	if len(lines) == 0 {
+		return nil
+	}
+	table := newChapterTable(l, "By rail and channel", "Rail", "Channel")
+	table.Note = m.launchNote(l)
+	isSameRail := func(i, j int) bool {
+		return j >= 0 && j < len(lines) && lines[i].Of == lines[j].Of && lines[i].Currency == lines[j].Currency
+	}
+	for i := range lines {
+		line := &lines[i]
+		rail := l.wordName(railNames, line.Of)
+		table.addChapterRow(line, rail, l.channelName(line.Channel))
+		if isSameRail(i, i-1) && !isSameRail(i, i+1) {
+			table.addSumRow(findLine(m.Rails, line.Of, line.Currency), rail, l.translate("Subtotal"))
+		}
+		if i+1 == len(lines) || lines[i+1].Currency != line.Currency {
+			table.addSumRow(findLine(m.All, "", line.Currency), l.translate("Total"), "")
+		}
+	}
+	return table
+}
+
+// WalletTable returns the table of foreign wallets by name, with a sum for each currency. It returns
+// nil if no foreign wallet was used.
+func (m *Month) WalletTable(l Language) *Table {
+	lines := m.ForeignWallets
+	if len(lines) == 0 {
+		return nil
+	}
+	table := newChapterTable(l, "Foreign wallets by name", "Foreign wallet", "Country or region")
+	table.Note = l.format("These payments are also in the table of rails.", "本表各项已包含在清算渠道各项之中。")
+	if m.walletsPartlyNamed {
+		table.Note += l.format(" Single wallets have no change, because an institution has named wallets on only some days of the two months.",
+			"本月和上月有机构仅在部分日期报送了钱包名称，各钱包不计算环比。")
+	}
+	for i := range lines {
+		line := &lines[i]
+		table.addChapterRow(line, l.walletName(line.Of), l.countryName(line.Country))
+		if i+1 == len(lines) || lines[i+1].Currency != line.Currency {
+			table.addSumRow(findLine(m.AllForeignWallets, "", line.Currency), l.translate("Total"), "")
+		}
+	}
+	return table
+}
+
+// NamedLine is a line of the first chapter with its name for readers, such as 银联 小程序.
+type NamedLine struct {
+	Name string
+	*Line
+}
+
+// inYuan returns the lines that have payments in yuan in the month, with their names.
+func inYuan(lines []Line, nameOf func(*Line) string) (named []NamedLine) {
+	for i := range lines {
+		if line := &lines[i]; line.Currency == "CNY" && line.Count > 0 {
+			named = append(named, NamedLine{nameOf(line), line})
+		}
+	}
+	return named
+}
+
+// Comparison is a chart of the first chapter. It compares the daily amounts of lines in yuan.
+type Comparison struct {
+	Title string
+	Lines []NamedLine
+}
+
+// maxChartedWallets is the number of wallets in a chart. The table has all.
+const maxChartedWallets = 12
+
+// RailComparison returns the chart of rails by channel, or nil if there is nothing to compare.
+func (m *Month) RailComparison(l Language) *Comparison {
+	return newComparison(l.translate("Daily amount by rail and channel, CNY"),
+		inYuan(m.RailChannels, func(line *Line) string { return l.wordName(railNames, line.Of) + " · " + l.channelName(line.Channel) }))
+}
+
+// WalletComparison returns the chart of the largest foreign wallets, or nil if there is nothing to
+// compare.
+func (m *Month) WalletComparison(l Language) *Comparison {
+	lines := m.namedWallets(l)
+	return newComparison(l.translate("Daily amount of the largest foreign wallets, CNY"), lines[:min(len(lines), maxChartedWallets)])
+}
+
+func newComparison(title string, lines []NamedLine) *Comparison {
+	if len(lines) < 2 || !slices.ContainsFunc(lines, func(line NamedLine) bool { return line.Daily.Amount > 0 }) {
+		return nil
+	}
+	return &Comparison{title, lines}
+}
+
+// namedWallets returns the foreign wallets that have payments in yuan in the month, the largest
+// amount first.
+func (m *Month) namedWallets(l Language) []NamedLine {
+	return inYuan(m.ForeignWallets, func(line *Line) string {
+		brand := l.walletName(line.Of)
+		switch line.Of {
+		case "":
+			brand = l.format("Wallets without a name", "未注明名称的钱包")
+		case OtherWallet:
+			brand = l.format("Other wallets", "其他钱包")
+		}
+		if line.Country == "" {
+			return brand
+		}
+		return l.format("%s (%s)", "%s（%s）", brand, l.countryName(line.Country))
+	})
+}
+
+// Summary is the first chapter in sentences. It is about payments in yuan.
+type Summary struct {
+	Overview string
+	Rails    []string // a paragraph for each rail
+	Wallets  string   // empty if no foreign wallet was used
+}
+
+// maxDescribedWallets is the number of wallets that the summary names.
+const maxDescribedWallets = 5
+
+// Summary returns the first chapter in sentences.
+func (m *Month) Summary(l Language) (s Summary) {
+	all := findLine(m.All, "", "CNY")
+	if all == nil {
+		return s
+	}
+	s.Overview = l.format("In %s, the number of payments in yuan was %s, and their amount %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
+		m.monthName(l), l.shortNumber(all.Count), l.shortYuan(all.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), all, nil)
+	if len(m.Missing)+len(m.Unread) > 0 {
+		s.Overview += l.format(" Some days are not closed or cannot be read, so they are in no figure; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
+	}
+	for _, rail := range Rails {
+		if line := findLine(m.Rails, rail, "CNY"); line != nil && line.Count > 0 {
+			channels := inYuan(m.RailChannels, func(line *Line) string { return l.channelName(line.Channel) })
+			channels = slices.DeleteFunc(channels, func(c NamedLine) bool { return c.Of != rail })
+			s.Rails = append(s.Rails, l.describe(l.format("%s: ", "%s：", l.wordName(railNames, rail)), line, channels))
+		}
+	}
+	if line := findLine(m.AllForeignWallets, "", "CNY"); line != nil && line.Count > 0 {
+		largest := m.namedWallets(l)
+		s.Wallets = l.describe(l.format("Foreign wallets used here: ", "境外钱包在境内使用（外包内用）："), line, largest[:min(len(largest), maxDescribedWallets)])
+	}
+	return s
+}
+
+// describe returns a paragraph about a line and its parts. A single part is left out, because it
+// would repeat the line.
+func (l Language) describe(opening string, line *Line, parts []NamedLine) string {
+	text := opening + l.describeAverage(line) + l.format("; since launch, %s payments and %s CNY.", "；上线以来累计%s笔、%s元。",
+		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount))
+	if len(parts) < 2 {
+		return text
+	}
+	var clauses []string
+	for _, part := range parts {
+		clauses = append(clauses, l.format("%s: %s", "%s%s", part.Name, l.describeAverage(part.Line)))
+	}
+	return text + l.format(" %s.", "其中，%s。", strings.Join(clauses, l.format(". ", "；")))
+}
+
+func (l Language) describeAverage(line *Line) string {
+	text := l.format("%s payments and %s CNY a day", "日均%s笔、%s元", line.shortDailyCount(l), l.shortYuan(line.Daily.Amount))
+	if line.Change == nil {
+		return text
+	}
+	count, amount := line.Change.Count, line.Change.Amount
+	second := l.describeChange(amount)
+	if count > 0 && amount > 0 || count < 0 && amount < 0 { // the direction is said once
+		second = percent(amount)[1:]
+	}
+	return text + l.format(", %s and %s on the month before", "，环比分别%s、%s", l.describeChange(count), second)
+}
+
+func (l Language) describeChange(perMille int64) string {
+	switch {
+	case perMille > 0:
+		return l.format("up %s", "增长%s", percent(perMille)[1:])
+	case perMille < 0:
+		return l.format("down %s", "下降%s", percent(perMille)[1:])
+	}
+	return l.format("unchanged", "持平")
+}
