@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/ledger"
 )
 
@@ -85,7 +85,7 @@ func (s *Signers) ReadBoth(ctx context.Context, address, about string, ask Ask) 
 	// nodes are read again.
 	missing, lackingInstitutions := e.findMissing()
 	e.readNodes(ctx, s.currentNodesOf(lackingInstitutions, ""), about, ask, func(k *apiv1.KeptMessage) bool { return missing[sha256.Sum256(k.GetSigned().GetMessage())] })
-	e.AtMs = time.Now().UnixMilli()
+	e.AtMs = wallclock.Now().UnixMilli()
 	return e, ctx.Err()
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -121,7 +122,7 @@ func (m *Monitor) begin() (err error) {
 		return nil
 	}
 	if m.Now == nil {
-		m.Now = time.Now
+		m.Now = wallclock.Now
 	}
 	m.ownCommands, m.settled, m.reported = map[risk.Hash]uint64{}, map[risk.Hash]bool{}, map[string]bool{}
 	o := Options{Network: m.Network, Dir: m.Dir, Visit: m.visit}

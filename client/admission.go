@@ -8,10 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +31,7 @@ func Draft(author *Author, a Admission) (*Application, error) {
 	_, _ = rand.Read(reporter[:]) // never fails since Go 1.24
 	_, _ = rand.Read(app.Salt[:])
 	app.Reporter = reporter.String()
-	now := time.Now()
+	now := wallclock.Now()
 	c := &risk.Command{Network: author.Network, Author: author.Reporter, Time: now.UnixMilli(), NotAfter: now.UnixMilli() + risk.MaxNotAfterMillis,
 		Params: &risk.Apply{Reporter: reporter, Role: a.Role, Keys: a.Keys, Commitment: risk.CommitInstitution(app.Salt, reporter, a.Name)}}
 	for _, key := range author.Keys {
@@ -215,7 +215,7 @@ func (c *Client) ProveNode(ctx context.Context, node *apiv1.Node, report []byte)
 	if err != nil {
 		return risk.Hash{}, err
 	}
-	return ProveConformance(report, network.NetworkId, node.Api, time.Now())
+	return ProveConformance(report, network.NetworkId, node.Api, wallclock.Now())
 }
 
 // ConformanceAt runs the conformance vectors at a node of another institution, and returns the report and the text of

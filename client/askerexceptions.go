@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -67,7 +68,7 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	if err != nil {
 		return err
 	}
-	now := time.Now().UnixMilli()
+	now := wallclock.Now().UnixMilli()
 	var newReasons []*apiv1.Reason
 	var replacedSubjects []int32 // indexes of subjects whose exception replaces their listings
 	for i := range s.question.subjects {

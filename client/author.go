@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -89,7 +90,7 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 	if err != nil {
 		return nil, withoutKind(err)
 	}
-	now := time.Now()
+	now := wallclock.Now()
 	c := &risk.Command{Network: a.Network, Author: a.Reporter, Time: now.UnixMilli(),
 		NotAfter: now.Add(a.lifetime()).UnixMilli(), Params: params, Items: items}
 	for _, key := range a.Keys {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -64,10 +65,10 @@ func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (lis
 	if err != nil {
 		return 0, err
 	}
-	template := NewReport(0, time.Now())
-	template.Item.List, template.Item.Level, template.Item.Expiry = risk.ListWatch, 3, time.Now().Add(conformanceLife).UnixMilli()
+	template := NewReport(0, wallclock.Now())
+	template.Item.List, template.Item.Level, template.Item.Expiry = risk.ListWatch, 3, wallclock.Now().Add(conformanceLife).UnixMilli()
 	template.Body.Action, template.Body.Note = risk.Observe, conformanceNote
-	lines, err := template.OpenRows(set.listed(), time.Now(), RowOptions{Format: FormatNDJSON})
+	lines, err := template.OpenRows(set.listed(), wallclock.Now(), RowOptions{Format: FormatNDJSON})
 	if err != nil {
 		return 0, err
 	}
@@ -151,7 +152,7 @@ func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conform
 		return nil, err
 	}
 	r := &conformanceRun{ctx: ctx, client: c, report: &Conformance{Network: fmt.Sprintf("%x", network.NetworkId), Node: c.Endpoint(),
-		Protocol: network.Protocol, Vectors: VectorsHash(), Time: time.Now().UTC().Format(time.RFC3339), Size: network.Head.GetSize(),
+		Protocol: network.Protocol, Vectors: VectorsHash(), Time: wallclock.Now().UTC().Format(time.RFC3339), Size: network.Head.GetSize(),
 		Root: fmt.Sprintf("%x", network.Head.GetRoot()), Failures: []string{}}}
 	for i := range set.Checks {
 		r.check(&set.Checks[i])

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -55,7 +56,7 @@ func (b *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
 			}
 		}
 		b.liftedAt, b.passedAt = max(b.liftedAt, inspectedAt), max(b.passedAt, at)
-	case l.EndedAtMs == 0 && l.ExpiresAtMs > time.Now().UnixMilli() && inspectedAt > b.failedAt:
+	case l.EndedAtMs == 0 && l.ExpiresAtMs > wallclock.Now().UnixMilli() && inspectedAt > b.failedAt:
 		b.failedAt, b.isUndated, b.nextInspection = inspectedAt, l.FoundMs == 0, l.ReviewMs
 	}
 }

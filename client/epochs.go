@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // EpochUse has the number of listings under one token key.
@@ -44,7 +44,7 @@ func (c *Client) EpochUses(ctx context.Context) ([]*EpochUse, error) {
 	for _, number := range network.Epochs {
 		use(number).Live = true
 	}
-	now := time.Now()
+	now := wallclock.Now()
 	err = c.Export(ctx, false, func(l *apiv1.Listing) error {
 		if InForce(l, now) {
 			use(l.Epoch).InForce[l.Reporter]++

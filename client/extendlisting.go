@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -20,7 +21,7 @@ func Extend(ctx context.Context, to Sender, l *apiv1.Listing, until time.Time) (
 		return nil, bilingual.Errorf("名单记录 %s 属于包含 %d 个标识的案件，请将全部标识重新报送以延期",
 			"listing %s: is one case of %d identifiers, which end together; report the record again with all of them", l.Id, len(l.Identifiers))
 	}
-	now := time.Now().UnixMilli()
+	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= l.ExpiresAtMs {
 		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing lasts that long already; give a later day")
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -76,7 +77,7 @@ func Protect(ctx context.Context, to Sender, keys *Keyring, p Protectee) (id str
 	}
 	body := risk.NewBody(data)
 	item := risk.Item{Op: risk.ItemProtect, Kind: subject.Kind, Scope: subject.Scope, Expiry: p.Until.UnixMilli(), Commitment: body.Commit()}
-	if err := risk.CheckProtect(&item, time.Now().UnixMilli()); err != nil {
+	if err := risk.CheckProtect(&item, wallclock.Now().UnixMilli()); err != nil {
 		return "", nil, withoutKind(err)
 	}
 	receipt, err = to.Do(ctx, &risk.Protect{}, []risk.Item{item}, []risk.Body{body})

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/token"
@@ -95,8 +96,8 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 // subjects, the finding is nil.
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmed int64, finding *blame.Finding) string {
 	for _, l := range listings {
-		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, time.Now())
-		needsCorrection := finding != nil && InForce(l, time.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.Tier)
+		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
+		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.Tier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmed && needsNoReport && !needsCorrection {
 			return fmt.Sprintf("is reported since then: listing %s, %s", l.Id, l.State)
 		}
@@ -169,7 +170,7 @@ func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []ris
 		return nil, nil // the checks did not name the place
 	}
 	othersBlamePlace := slices.ContainsFunc(listings, func(l *apiv1.Listing) bool {
-		return l.Reporter != b.reporter && blame.IsPlaceCode(uint16(l.Code)) && InForce(l, time.Now())
+		return l.Reporter != b.reporter && blame.IsPlaceCode(uint16(l.Code)) && InForce(l, wallclock.Now())
 	})
 	finding := blame.Find(frauds, othersBlamePlace, b.caseLife)
 	return &finding, nil

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/ed25519"
 	"fmt"
-	"time"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -74,7 +74,7 @@ func (k *KeptDrafts) Remove(ctx context.Context, id string) error {
 }
 
 func (k *KeptDrafts) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
-	call.NetworkId, call.TimeMs = k.network[:], time.Now().UnixMilli()
+	call.NetworkId, call.TimeMs = k.network[:], wallclock.Now().UnixMilli()
 	data, err := call.MarshalVT()
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -216,7 +217,7 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, each func(*
 			return err
 		}
 		for _, l := range listings {
-			if l.EndedAtMs != 0 || l.ExpiresAtMs <= time.Now().UnixMilli() {
+			if l.EndedAtMs != 0 || l.ExpiresAtMs <= wallclock.Now().UnixMilli() {
 				continue
 			}
 			results.days[l.Id] = merchant.day

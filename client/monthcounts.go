@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -75,7 +76,7 @@ func runWithLimit(ctx context.Context, count func(context.Context) error) (isCut
 }
 
 func (k *monthCounter) countChecks(ctx context.Context) error {
-	hits, err := k.node.CountHits(ctx, &apiv1.CountHitsRequest{FromMs: k.from, ToMs: min(k.to, time.Now().UnixMilli()), Seconds: uint32(countTimeout / time.Second)})
+	hits, err := k.node.CountHits(ctx, &apiv1.CountHitsRequest{FromMs: k.from, ToMs: min(k.to, wallclock.Now().UnixMilli()), Seconds: uint32(countTimeout / time.Second)})
 	if err != nil {
 		return err
 	}

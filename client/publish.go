@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +81,7 @@ type publishing struct {
 
 // pair reports one subject and lifts it.
 func (p *publishing) pair(ctx context.Context, value string) error {
-	report := NewReport(risk.KindDevice, time.Now())
+	report := NewReport(risk.KindDevice, wallclock.Now())
 	_ = report.Set("expires", "1h")
 	report.Value = value
 	subject, err := report.subject()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,7 +52,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 	if len(keys) < int(network.Threshold) {
 		return nil, fmt.Errorf("key: %d are given, and %d of the hub must sign together; give one more than that, so that one can be lost", len(keys), network.Threshold)
 	}
-	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: time.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
+	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
 		r.Keys = append(r.Keys, hex.EncodeToString(key.Bytes[:]))
 	}
@@ -60,7 +61,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, err
 	}
 	for _, key := range hubKeys {
-		if key.RetiredAtMs == 0 || key.RetiredAtMs > time.Now().UnixMilli() {
+		if key.RetiredAtMs == 0 || key.RetiredAtMs > wallclock.Now().UnixMilli() {
 			r.Ended = append(r.Ended, key.Id)
 		}
 	}
@@ -183,7 +184,7 @@ func (r *Rescue) Agree(node string, network risk.Hash, key ed25519.PrivateKey) e
 		return errors.New("this node has no vote in the network; the others sign")
 	case r.Nodes[at].Spared:
 		return errors.New("this node belongs to the hub; only the nodes of members sign")
-	case time.Now().After(r.Until):
+	case wallclock.Now().After(r.Until):
 		return fmt.Errorf("until: the request ended on %s; have the hub make it again", r.Until.Format(time.RFC3339))
 	}
 	r.Nodes[at].Signature = ed25519.Sign(key, message)

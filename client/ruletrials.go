@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // trialsDomain is the prefix of the bytes that the hub signs in a question to the members' nodes. Because of the
@@ -61,7 +62,7 @@ func (c *Client) askMembers(ctx context.Context, key ed25519.PrivateKey, seconds
 	if err != nil {
 		return nil, err
 	}
-	call.NetworkId, call.TimeMs, call.Institution = network.NetworkId, time.Now().UnixMilli(), c.Profile().Institution
+	call.NetworkId, call.TimeMs, call.Institution = network.NetworkId, wallclock.Now().UnixMilli(), c.Profile().Institution
 	data, err := call.MarshalVT()
 	if err != nil {
 		return nil, err

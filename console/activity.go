@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +81,7 @@ func (d *searchDesk) startActivity(s *apiv1.Subject) func(time.Duration) (*activ
 
 func (d *searchDesk) readActivity(ctx context.Context, s *apiv1.Subject) *activity {
 	result := &activity{amounts: map[string]int64{}, fraudSums: map[string]int64{}}
-	orders, today := map[string]bool{}, dayOf(time.Now())
+	orders, today := map[string]bool{}, dayOf(wallclock.Now())
 	next, err := d.node.Decisions(ctx, stoppedPayments(s, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			result.add(decision, today)

@@ -6,10 +6,10 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // noticeView is the notice that explains an appeal to a merchant whose payment was stopped. It is
@@ -82,7 +82,7 @@ func (d *complaintDesk) answerNotice(v *visit) error {
 	if a == nil || a.answer == nil {
 		return errForgottenCheck
 	}
-	decision := &apiv1.Decision{Answer: a.answer, AtMs: time.Now().UnixMilli(), Payment: &apiv1.Payment{}}
+	decision := &apiv1.Decision{Answer: a.answer, AtMs: wallclock.Now().UnixMilli(), Payment: &apiv1.Payment{}}
 	for _, f := range a.form.Payment {
 		if f.Name == "transaction_id" {
 			decision.Payment.TransactionId = f.Value

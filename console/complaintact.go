@@ -8,10 +8,10 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -237,7 +237,7 @@ func (d *complaintDesk) auditorKeys(v *visit) (choices []signerChoice, err error
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, time.Now())
+	keys, err := client.AuditorKeys(list, wallclock.Now())
 	for _, k := range keys {
 		choices = append(choices, signerChoice{k.Key.String(), reporterNames.nameOf(k.Reporter.String())})
 	}
@@ -251,7 +251,7 @@ func (d *complaintDesk) withAuditor(v *visit, author *client.Author) (*client.Au
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, time.Now())
+	keys, err := client.AuditorKeys(list, wallclock.Now())
 	if err != nil {
 		return nil, err
 	}

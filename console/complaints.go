@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -111,7 +112,7 @@ func (d *complaintDesk) complaintRowOf(v *visit, complaint *apiv1.Complaint, rep
 		row.Next = v.translate("you")
 	}
 	if complaint.DueMs != 0 {
-		row.Left = v.daysLeftText(time.Until(time.UnixMilli(complaint.DueMs)))
+		row.Left = v.daysLeftText(wallclock.Until(time.UnixMilli(complaint.DueMs)))
 	}
 	return row
 }

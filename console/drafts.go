@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -127,7 +128,7 @@ func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []ri
 	r.SignedBy, r.ToSign = signerViews(signedKeys), signerViews(missingKeys)
 	_, r.Comment = client.OpeningsIn(draft.Comment)
 	r.Ready, r.Mine = len(missingKeys) == 0, slices.ContainsFunc(r.ToSign, func(s signerView) bool { return s.Mine })
-	r.Ends, r.Left = draft.EndsAt().UnixMilli(), v.timeLeftText(time.Until(draft.EndsAt()))
+	r.Ends, r.Left = draft.EndsAt().UnixMilli(), v.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
 
 // timeLeftText writes the time that is left in hours and minutes.

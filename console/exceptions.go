@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -173,7 +174,7 @@ func (c *Console) showExceptions(v *visit, fault error) error {
 func (l locale) exceptionForm() []field {
 	return []field{{Name: "kind", Label: "Kind", Options: l.kinds()[1:], Value: risk.KindMerchant.String()}, {Name: "value", Label: "Identifier"},
 		{Name: "advice", Label: "Your own nodes answer", Words: advices()},
-		{Name: "until", Label: "Until the end of", Type: "date", Value: time.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Why; it is shown with the answer"}}
+		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Why; it is shown with the answer"}}
 }
 
 func (c *Console) addException(v *visit) error {

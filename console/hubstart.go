@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 const (
@@ -86,7 +87,7 @@ func silentNodes(nodes []nodeView) []nodeView {
 func (c *Console) startReadingNodes(maxAge time.Duration) func(time.Duration) (*apiv1.StatusResponse, int64) {
 	return c.health.refresh(maxAge, c.tasks.running.Go, func() (*apiv1.StatusResponse, error) {
 		status, err := c.node.NetworkStatus(c.tasks.context)
-		c.silences.record(status.GetRows(), time.Now())
+		c.silences.record(status.GetRows(), wallclock.Now())
 		return status, err
 	})
 }

@@ -6,9 +6,9 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // maxInspections is the largest size of a file with inspections, in bytes. It is small, because the
@@ -91,7 +91,7 @@ func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) 
 	if len(file) == 0 && page.Merchant == "" {
 		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file, or type one merchant")
 	}
-	template := client.NewInspectionReport(time.Now(), page.Note)
+	template := client.NewInspectionReport(wallclock.Now(), page.Note)
 	first, err := v.inspectionRows(page.Inspection, file)
 	if err == nil {
 		err = template.Latest(first)

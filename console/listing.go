@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -192,7 +193,7 @@ func (c *Console) showExtend(v *visit, fault error) error {
 	if err != nil {
 		return err
 	}
-	until := time.UnixMilli(max(l.ExpiresAtMs, time.Now().UnixMilli())).Add(defaultListingPeriod)
+	until := time.UnixMilli(max(l.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
 	return v.showConfirm(&confirmView{Title: "Extend a listing", Texts: []string{
 		v.translate("%s, listing %s: %s.", v.subject("", l.Kind), l.Id, v.riskType(l.Code)),
 		v.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(l.ExpiresAtMs)),

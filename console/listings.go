@@ -13,6 +13,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -115,7 +116,7 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 		{Name: "list", Label: "List", Options: append([]option{{}}, v.lists()...), Value: request.List}}
 	switch query.Get("view") {
 	case "ending", "":
-		request.EndsBeforeMs = time.Now().Add(endingSoonPeriod).UnixMilli()
+		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
 	case "review":
 		request.States = []string{risk.ReviewDue.String()}
 	case "suspended":

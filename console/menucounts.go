@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 const (
@@ -103,5 +104,5 @@ func (c *Console) otherTasks(ctx context.Context) int {
 		return 0
 	}
 	drafts, _ := c.node.Drafts(ctx) // without a signing key, there are no drafts to sign
-	return len(drafts) + len(silentNodes(newNodeViews(c.health.value().GetRows(), time.Now())))
+	return len(drafts) + len(silentNodes(newNodeViews(c.health.value().GetRows(), wallclock.Now())))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -75,8 +76,8 @@ func (c *Console) networkPage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	c.silences.record(status.Rows, time.Now())
-	page := &networkView{Nodes: newNodeViews(status.Rows, time.Now())}
+	c.silences.record(status.Rows, wallclock.Now())
+	page := &networkView{Nodes: newNodeViews(status.Rows, wallclock.Now())}
 	c.silences.addTo(page.Nodes)
 	if page.Ends, err = c.findExpiries(v, page.Nodes); err != nil {
 		return err
@@ -130,7 +131,7 @@ func (c *Console) networkSheet(v *visit) error {
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	sheet := [][]string{{v.translate("Node"), v.translate("Institution"), v.translate("Role"), v.translate("Ledger size"), v.translate("Root"), v.translate("Lag"), v.translate("Age"), v.translate("Listings in force"), v.translate("Rule set"), v.translate("Certificate ends")}}
-	for _, n := range newNodeViews(status.Rows, time.Now()) {
+	for _, n := range newNodeViews(status.Rows, wallclock.Now()) {
 		row := []string{n.Name, n.Institution, n.Role}
 		if !n.Down {
 			row = append(row, number(n.Size), n.Root, number(n.Lag), n.Age, n.InForce, number(uint64(n.RulesVersion)), apiv1.Moment(n.CertificateExpiresAtMs))

@@ -17,6 +17,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +50,7 @@ func momentOf(form []field) (m moment, err error) {
 	}
 	if m.AtMS, _, err = client.ParseLocalTime(at); err != nil {
 		err = fmt.Errorf("time: %w", err)
-	} else if m.AtMS > time.Now().UnixMilli() {
+	} else if m.AtMS > wallclock.Now().UnixMilli() {
 		err = newPageError("该时间尚未到来，请填写过去的时间", "time: lies in the future; give a time that has passed")
 	}
 	return m, err

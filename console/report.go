@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -78,7 +78,7 @@ func (v *visit) showReportForm(values url.Values, file *upload, again string, er
 	if file != nil {
 		page.File, page.Again = file.Name, again
 	}
-	page.Usual, page.Others = v.reportForm(time.Now())
+	page.Usual, page.Others = v.reportForm(wallclock.Now())
 	if v.URL.Query().Has("subject") {
 		page.Unknown = page.Value == ""
 		if values.Get("kind") == risk.KindMerchant.String() {
@@ -135,7 +135,7 @@ func (c *Console) tryReport(v *visit) error {
 	} else if file != nil && values.Get("value") != "" {
 		err = newPageError("文件和单个标识只能二选一，请去掉其中一项", "value: is given together with a file; remove the value or the file")
 	} else {
-		_, _, err = r.template(time.Now())
+		_, _, err = r.template(wallclock.Now())
 	}
 	if err != nil {
 		file.close()

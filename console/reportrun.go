@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -95,7 +96,7 @@ func (r *importResult) recordForm(rows *client.RowReader) {
 
 // prepareImport opens the file and prepares the import, as `risknet list import` does.
 func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*client.Importer, *client.RowReader, error) {
-	template, options, err := r.template(time.Now())
+	template, options, err := r.template(wallclock.Now())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,7 +118,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 		return slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == field })
 	}
 	if !hasColumn("code") && !hasColumn("expires") { // no column has other types or ends
-		isChosen := r.values.Get("expires") != time.Now().Add(defaultListingPeriod).Format(time.DateOnly)
+		isChosen := r.values.Get("expires") != wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)
 		if err := c.node.FitLife(ctx, &template, isChosen); err != nil {
 			return nil, nil, err
 		}

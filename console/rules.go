@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -146,7 +147,7 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 
 // countHits adds to each rule the number of the institution's own payments that matched it.
 func (c *Console) countHits(v *visit, page *rulesView) error {
-	result, err := c.node.CountHits(v.Context(), &apiv1.CountHitsRequest{FromMs: time.Now().Add(-hitsSpan).UnixMilli(), Seconds: hitsSeconds})
+	result, err := c.node.CountHits(v.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsSpan).UnixMilli(), Seconds: hitsSeconds})
 	if err != nil {
 		return err
 	}

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 	"unicode"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -400,7 +400,7 @@ func (d *searchDesk) countStopped(ctx context.Context, s *apiv1.Subject) (n int,
 }
 
 func stoppedPayments(s *apiv1.Subject, limit uint32) *apiv1.ListDecisionsRequest {
-	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: dayOf(time.Now()).AddDate(0, 0, 1-shownDays).UnixMilli(), Limit: limit}
+	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: dayOf(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli(), Limit: limit}
 }
 
 // remember keeps an identifier in memory under its tokens. So pages that know only the tokens can

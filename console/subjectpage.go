@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -184,7 +185,7 @@ func (l locale) describeListings(list []*apiv1.Listing, ownReporter string) verd
 			result.Why = l.either("Yours is among them.", "其中包括本机构。")
 		}
 	}
-	result.Why += l.either(" The last listing ends on ", "最后一条名单记录将于 ") + l.day(time.UnixMilli(lastExpiry), time.Now()) + l.either(".", "到期。")
+	result.Why += l.either(" The last listing ends on ", "最后一条名单记录将于 ") + l.day(time.UnixMilli(lastExpiry), wallclock.Now()) + l.either(".", "到期。")
 	return result
 }
 
@@ -288,7 +289,7 @@ func (d *searchDesk) addPassed(v *visit, page *subjectPageView, list []*apiv1.Li
 // second report.
 func (l locale) stoppedDaysChart(recorded *activity, secondListing *apiv1.Listing) *chart {
 	result := &chart{Label: l.either("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
-	today := dayOf(time.Now())
+	today := dayOf(wallclock.Now())
 	for i, counts := range recorded.days {
 		day := today.AddDate(0, 0, i-shownDays+1)
 		dayColumn := column{Parts: stoppedParts(counts.verify, counts.limited, counts.refused)}

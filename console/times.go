@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // shortTimes has the layouts for a day: the first for this year, and the second for other years.
@@ -93,7 +94,7 @@ func (l locale) ago(millis int64) template.HTML {
 		return ""
 	}
 	at := time.UnixMilli(millis)
-	return timeElement(at, l.relative(at, time.Now()))
+	return timeElement(at, l.relative(at, wallclock.Now()))
 }
 
 // agoOf shows a time of an [apiv1.Answer] like ago.
@@ -111,19 +112,19 @@ func (l locale) due(millis int64) template.HTML {
 		return ""
 	}
 	at := time.UnixMilli(millis)
-	text, urgent := l.deadline(at, time.Now())
+	text, urgent := l.deadline(at, wallclock.Now())
 	return `<span class="due ` + template.HTML(urgent) + `">` + timeElement(at, text) + `</span>` //nolint:gosec // one of three words
 }
 
 // short shows a time in a template without seconds, and without the day if it is today.
-func (l locale) short(millis int64) string { return l.dayTime(time.UnixMilli(millis), time.Now()) }
+func (l locale) short(millis int64) string { return l.dayTime(time.UnixMilli(millis), wallclock.Now()) }
 
 // until shows the time of a deadline in a template.
 func (l locale) until(millis int64) string {
 	if millis == 0 {
 		return ""
 	}
-	return l.deadlineTime(time.UnixMilli(millis), time.Now())
+	return l.deadlineTime(time.UnixMilli(millis), wallclock.Now())
 }
 
 // money writes an amount with separators, such as 18,000.00 CNY.

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -96,7 +96,7 @@ func (c *Console) startTrial(v *visit, source []byte, back string) error {
 	if err != nil || !slices.Contains(trialDays, strconv.Itoa(days)) {
 		return errors.New(v.translate("days: choose one of %s", strings.Join(trialDays, ", ")))
 	}
-	in := &apiv1.TryRulesRequest{Source: source, FromMs: time.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialSeconds, Examples: pageRows}
+	in := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialSeconds, Examples: pageRows}
 	l := v.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Text: l.translate("The past payments are being read.")})
@@ -199,7 +199,7 @@ type hitsView struct {
 
 // askHits asks the members how many of their payments matched each rule.
 func (c *Console) askHits(v *visit) error {
-	in := &apiv1.CountHitsRequest{FromMs: time.Now().Add(-hitsSpan).UnixMilli(), Seconds: trialSeconds}
+	in := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsSpan).UnixMilli(), Seconds: trialSeconds}
 	text := v.translate("The nodes of the members are counting their payments.")
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Text: text})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // verifyView is the page on which an auditor verifies the ledger and the data that nodes store. It
@@ -190,7 +191,7 @@ func (d *auditDesk) runVerification(ctx context.Context, t *task, l locale, anew
 	defer ledger.Close()
 	nodes, _ := ledger.Nodes(ctx) // only for names, so an error does no harm
 	audit.LimitMemory()
-	report := &verificationReport{BeganMS: time.Now().UnixMilli()}
+	report := &verificationReport{BeganMS: wallclock.Now().UnixMilli()}
 	showEntries := func(done, of uint64) {
 		t.setProgress(progress{Text: l.translate("Checking each entry of the ledger."), Done: done, Total: of})
 	}
@@ -206,7 +207,7 @@ func (d *auditDesk) runVerification(ctx context.Context, t *task, l locale, anew
 		}
 	}
 	report.addResults(account, err, nodes, d.node.Profile().HTTP)
-	report.EndedMS = time.Now().UnixMilli()
+	report.EndedMS = wallclock.Now().UnixMilli()
 	if lastReport, err := lastVerified(d.resultsDir); err == nil && lastReport != nil {
 		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.isGood()}}, lastReport.Earlier...)
 		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 const (
@@ -51,7 +52,7 @@ func (d *auditDesk) ledgerSize(ctx context.Context) (uint64, error) {
 // take long to read. If reading takes longer than startWait, findNewest returns the entries that
 // were read last, or nil if these are too old.
 func (d *auditDesk) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
-	verified, _ := lastReport.lastVisit(time.Now())
+	verified, _ := lastReport.lastVisit(wallclock.Now())
 	verified = min(verified, size)
 	isUsable := func(n *newestEntries) bool {
 		return n != nil && n.verified == verified && time.Since(n.at) < newestMaxAge

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -125,7 +125,7 @@ func (l *lostListings) String() string {
 // that two tokens belong to the same subject. If the reporter imports its lists again, the older
 // listings end.
 func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
-	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, time.Now()
+	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
 		switch {
 		case listing.Epoch != epoch || !client.InForce(listing, now):

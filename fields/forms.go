@@ -2,12 +2,12 @@ package fields
 
 import (
 	"strings"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -71,7 +71,7 @@ var AcceptanceForm = Form[acceptanceRequest]{
 // ValidHoldRequest validates a request for a hold by the rules of the node, before the request is sent.
 func ValidHoldRequest(in *apiv1.AskHoldRequest) error {
 	m := partner.NewHoldRequest(in)
-	m.About, m.AtMs = strings.Repeat("0", 2*partner.IDBytes), time.Now().UnixMilli()
+	m.About, m.AtMs = strings.Repeat("0", 2*partner.IDBytes), wallclock.Now().UnixMilli()
 	if _, known := risk.RiskTypeOf(uint16(in.Code)); !known {
 		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", in.Code)
 	}

@@ -39,7 +39,12 @@ func SetAhead(faultControl string, duration time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(clockOffsetFile(faultControl), []byte((ahead+duration).String()+"\n"), 0o600)
+	return ResetAhead(faultControl, ahead+duration)
+}
+
+// ResetAhead is [SetAhead], but counts from the clock of the machine, whatever was set before.
+func ResetAhead(faultControl string, ahead time.Duration) error {
+	return os.WriteFile(clockOffsetFile(faultControl), []byte(ahead.String()+"\n"), 0o600)
 }
 
 // applyClockOffset sets the clock of an environment ahead by the difference in the file.

@@ -49,6 +49,9 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	p.Nodes = append(p.Nodes, ProcessNode{Name: added.Node.Name, Institution: added.Node.Institution, API: added.Node.API, Raft: added.Node.Raft,
 		HTTP: added.Node.HTTP, Resp: added.Node.Redis, Data: filepath.Join(added.Node.Dir, "data"), Config: added.Node.Config})
 	n := &p.Nodes[len(p.Nodes)-1]
+	if err := p.setClockOfNewNode(n); err != nil {
+		return nil, err
+	}
 	if err := p.start(n); err != nil {
 		return nil, err
 	}

@@ -443,7 +443,7 @@ func (p *Processes) fault(name, word string) error {
 }
 
 func (n *ProcessNode) sendFault(word string) error {
-	conn, err := net.DialTimeout("unix", filepath.Join(filepath.Dir(n.Config), "fault.sock"), 2*time.Second)
+	conn, err := net.DialTimeout("unix", n.faultControl(), 2*time.Second)
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", word, n.Name, err)
 	}

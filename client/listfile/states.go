@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // Words for the state of a row in a list. Words that can also be the state of a merchant or an
@@ -63,7 +64,7 @@ func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
 // that contains the date.
 func (r *RowReader) isPastDate(cell string) bool {
 	span, err := ParseSpan(normaliseCell(cell), r.Zone())
-	return err == nil && span.Last > 0 && span.Last < time.Now().UnixMilli()
+	return err == nil && span.Last > 0 && span.Last < wallclock.Now().UnixMilli()
 }
 
 // maxUnknownStates is the largest number of words in [RowReader.UnknownStates].

@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -175,7 +176,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 
 // reportAlarm writes the evidence to files before it prints the alarm.
 func reportAlarm(cmd *cobra.Command, out *rowWriter, format string, alarm audit.Alarm, dir string) error {
-	now := time.Now().UTC()
+	now := wallclock.Now().UTC()
 	row := alarmJSON{Alarm: alarm.Text, Accused: alarm.Accused, Time: now.Format(time.RFC3339)}
 	if len(alarm.Evidence) > 0 {
 		name := filepath.Join(dir, now.Format("20060102T150405.000000000Z"))

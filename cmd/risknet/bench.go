@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -74,11 +75,11 @@ func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, v
 
 // listDevices lists devices for an hour from now, even if they are listed already.
 func listDevices(cmd *cobra.Command, c *client.Client, sender client.Sender, in io.Reader, progress func(int)) (client.ImportResult, error) {
-	template := client.NewReport(risk.KindDevice, time.Now())
+	template := client.NewReport(risk.KindDevice, wallclock.Now())
 	if err := template.Set("expires", "1h"); err != nil {
 		return client.ImportResult{}, err
 	}
-	lines, err := template.OpenRows(in, time.Now(), client.RowOptions{Format: client.FormatValues})
+	lines, err := template.OpenRows(in, wallclock.Now(), client.RowOptions{Format: client.FormatValues})
 	if err != nil {
 		return client.ImportResult{}, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -41,7 +42,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 			}
 			p.Periods = append(p.Periods, period)
 		}
-		if last := len(p.Periods) - 1; last >= 0 && p.Periods[last].To <= time.Now().UnixMilli() {
+		if last := len(p.Periods) - 1; last >= 0 && p.Periods[last].To <= wallclock.Now().UnixMilli() {
 			return bilingualUsage("%s 已经结束，请填写今后的日期", "period: %s is over; name future days", args[last])
 		}
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {

@@ -3,11 +3,11 @@ package main
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,7 +22,7 @@ func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, 
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, time.Now())
+	keys, err := client.AuditorKeys(list, wallclock.Now())
 	if err != nil {
 		return nil, err
 	}

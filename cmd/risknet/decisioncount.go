@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 type countsJSON struct {
@@ -39,7 +40,7 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
 	since := cmd.Flags().String("since", "24h", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		from, _, err := parsePastSpan(*since, "", time.Now())
+		from, _, err := parsePastSpan(*since, "", wallclock.Now())
 		if err != nil {
 			return err
 		}

@@ -7,13 +7,13 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 type outcomeOptions struct {
@@ -66,7 +66,7 @@ payments with the same number apart.`,
 			}
 		}
 		var err error
-		if o.outcome.AtMs, _, err = parsePastTime(at, time.Now()); err != nil {
+		if o.outcome.AtMs, _, err = parsePastTime(at, wallclock.Now()); err != nil {
 			return timeError("time", err)
 		}
 		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.refuseUnusedZone(o.file)); err != nil {
@@ -96,7 +96,7 @@ payments with the same number apart.`,
 // readPaymentDetails reads the date and the subjects of a payment from the flags. If several payments have
 // the same number, these details show which payment is meant.
 func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) error {
-	if err := client.SetOutcome(&o.outcome, "transaction_date", resolvePastTime(paidAt, time.Now())); err != nil {
+	if err := client.SetOutcome(&o.outcome, "transaction_date", resolvePastTime(paidAt, wallclock.Now())); err != nil {
 		return usageError{err}
 	}
 	for _, text := range subjects {

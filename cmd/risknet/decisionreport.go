@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -81,10 +82,10 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := listfile.ParsePeriod(o.since, time.Now()); err != nil { // 1m can mean a month or a minute
+	if _, _, err := listfile.ParsePeriod(o.since, wallclock.Now()); err != nil { // 1m can mean a month or a minute
 		return timeError("since", err)
 	}
-	from, _, err := parsePastTime(o.since, time.Now())
+	from, _, err := parsePastTime(o.since, wallclock.Now())
 	if err != nil {
 		return timeError("since", err)
 	}
@@ -143,7 +144,7 @@ func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.Frau
 	}
 	out := &fraudReportJSON{Subjects: []fraudJSON{}}
 	var unreachable []string
-	if out.Frauds, unreachable, err = finder.Find(cmd.Context(), from, time.Now()); err != nil {
+	if out.Frauds, unreachable, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	if len(unreachable) > 0 {

@@ -7,11 +7,11 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -156,7 +156,7 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, a *client.Author) (*cl
 	if err != nil {
 		return nil, err
 	}
-	now := time.Now()
+	now := wallclock.Now()
 	keysInUse, err := client.KeysInUse(keys, now)
 	if err != nil {
 		return nil, err

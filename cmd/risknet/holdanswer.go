@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -87,7 +87,7 @@ only for an order that a customer of the asking institution has paid, and never 
 			return func(currency string) (err error) {
 				in.Answer = partner.Held
 				if *until != "" {
-					if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, time.Now())); err != nil {
+					if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
 						return bilingualUsage("--until 的时间无法识别，请按 2026-12-31 18:00 填写", "until: %v", err)
 					}
 				}

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 type inspectionsJSON struct {
@@ -35,7 +35,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	if err := refuseOverwrite(cmd, []string{o.file}, rejects.path); err != nil {
 		return err
 	}
-	template := client.NewInspectionReport(time.Now(), o.note)
+	template := client.NewInspectionReport(wallclock.Now(), o.note)
 	rows, err := o.openInspectionRows(cmd, &template)
 	if err != nil {
 		return err

@@ -7,12 +7,12 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -238,7 +238,7 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 				return err
 			}
 		}
-		now := time.Now().UnixMilli()
+		now := wallclock.Now().UnixMilli()
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changed []institutionCodeJSON, err error) {
 			for _, name := range args {
 				institution := (*risk.InstitutionCode)(nil)

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -149,7 +150,7 @@ institution, and its threshold of keys to retire one of its own.`,
 		}
 		at, result := int64(0), "is retired"
 		if *after > 0 {
-			at = time.Now().Add(time.Duration(*after)).UnixMilli()
+			at = wallclock.Now().Add(time.Duration(*after)).UnixMilli()
 			result = "is retired from " + timeText(at)
 		}
 		if err := askAboutLastKey(cmd, *yes, reporter, id); err != nil {
@@ -247,7 +248,7 @@ func newKeyListCommand() *cobra.Command {
 
 // keyState is active until the moment at which a key is retired.
 func keyState(k *apiv1.AuthorKey) string {
-	if k.RetiredAtMs != 0 && k.RetiredAtMs <= time.Now().UnixMilli() {
+	if k.RetiredAtMs != 0 && k.RetiredAtMs <= wallclock.Now().UnixMilli() {
 		return "retired"
 	}
 	return "active"

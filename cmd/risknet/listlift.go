@@ -3,12 +3,12 @@ package main
 import (
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -129,7 +129,7 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, argument, r
 		return nil, nil, err
 	}
 	for _, l := range listings {
-		if l.Reporter != reporter || l.EndedAtMs != 0 || l.ExpiresAtMs <= time.Now().UnixMilli() {
+		if l.Reporter != reporter || l.EndedAtMs != 0 || l.ExpiresAtMs <= wallclock.Now().UnixMilli() {
 			continue
 		}
 		id, err := risk.ParseItemID(l.Id)

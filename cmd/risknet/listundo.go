@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -73,7 +74,7 @@ func (o *undoOptions) undoRange(cmd *cobra.Command, args []string) (r client.Und
 	}
 	r.AllSources = o.allSources
 	if o.since != "" {
-		now := time.Now()
+		now := wallclock.Now()
 		millis, _, err := parsePastTime(o.since, now)
 		switch r.Since = time.UnixMilli(millis); {
 		case err != nil:

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -139,7 +140,7 @@ is back. No node of another institution gets it.`,
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
-				Until: time.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *anybody})
+				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *anybody})
 			if err != nil {
 				return err
 			}

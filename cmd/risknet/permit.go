@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -326,7 +326,7 @@ JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 	until := cmd.Flags().String("until", "", "last `date` of the permission, or a time; within three years (required)")
 	_ = cmd.MarkFlagRequired("until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		end, err := client.ParseUntil(resolveFutureTime(*until, time.Now()))
+		end, err := client.ParseUntil(resolveFutureTime(*until, wallclock.Now()))
 		if err != nil {
 			return bilingualUsage("--until 的日期无法识别，请按 2027-12-31 填写", "until: %v", err)
 		}

@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -32,7 +33,7 @@ JSON: as rules try, and "unknown", the payments for which it is not known.`,
 	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		in := &apiv1.TryRulesRequest{Examples: *examples}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, time.Now()); err != nil {
+		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
 		if in.Seconds, err = secondsWithin(*within); err != nil {

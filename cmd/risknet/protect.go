@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -54,7 +55,7 @@ least. The protection ends by itself within a year.`,
 			if err != nil {
 				return err
 			}
-			until := time.Now().Add(time.Duration(*expires))
+			until := wallclock.Now().Add(time.Duration(*expires))
 			id, receipt, err := client.Protect(cmd.Context(), signer, keys, client.Protectee{Kind: kind, Value: args[0],
 				Until: until, Covers: *covers, Comment: *comment})
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 func newRootCommand() *cobra.Command {
@@ -36,7 +37,10 @@ If something went wrong, docs/mistakes.md names the command that corrects it.`,
 			if err := exclusiveFlagsError(cmd); err != nil {
 				return err
 			}
-			return missingFlagsError(cmd)
+			if err := missingFlagsError(cmd); err != nil {
+				return err
+			}
+			return followTestClock(cmd)
 		},
 	}
 	flags := root.PersistentFlags()
@@ -221,7 +225,7 @@ func (d *durationValue) Set(text string) error {
 type periodValue struct{ durationValue }
 
 func (p *periodValue) Set(text string) error {
-	now := time.Now()
+	now := wallclock.Now()
 	end, isPeriod, err := listfile.ParsePeriod(text, now)
 	switch {
 	case lacksUnit(text):

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -64,7 +65,7 @@ has the sums of the members.`,
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		in := &apiv1.CountHitsRequest{}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, time.Now()); err != nil {
+		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
 		if in.Seconds, err = secondsWithin(*within); err != nil {

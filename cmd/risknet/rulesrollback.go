@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -82,7 +83,7 @@ func rollbackTarget(cmd *cobra.Command, c *client.Client, from, to uint32) (uint
 	if sets.Active == 0 {
 		return 0, errors.New("rules: no rule set is in force; publish and activate one")
 	}
-	return sets.Active, refuseSecondRollback(sets, to, time.Now())
+	return sets.Active, refuseSecondRollback(sets, to, wallclock.Now())
 }
 
 // rollbackQuestion returns the question with which the user confirms the rollback. If the user has

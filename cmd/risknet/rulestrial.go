@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -46,7 +47,7 @@ func tryRequestOnPastDay(cmd *cobra.Command, hash risk.Hash, in *apiv1.TryRulesR
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), firstTrialTimeout)
 	defer cancel()
-	in.FromMs, in.Seconds = time.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
+	in.FromMs, in.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
 	result, err := askFirstTrial(ctx, cmd, in)
 	switch {
 	case err != nil:

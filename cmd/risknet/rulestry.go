@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -38,7 +39,7 @@ payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
 	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		in := &apiv1.TryRulesRequest{Examples: *examples}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, time.Now()); err != nil {
+		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
 		if in.Seconds, err = secondsWithin(*within); err != nil {

@@ -9,6 +9,8 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )
@@ -43,7 +45,12 @@ func newTestnetUpCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
-			o.Rules, o.Now = industry.Source, time.Now()
+			if o.Protocol < 1 || o.Protocol > risk.ProtocolVersion {
+				return bilingualUsage("没有协议版本 %d，请填写 1 至 %d", "protocol: there is no protocol %d; name one from 1 to %d", o.Protocol, risk.ProtocolVersion)
+			}
+			if o.Now = time.Now(); o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
+				o.Rules = industry.Source
+			}
 			if !cmd.Flags().Changed("nodes") && len(o.Institutions) > 0 {
 				o.Nodes = len(o.Institutions)
 			}
@@ -64,6 +71,7 @@ func newTestnetUpCommand() *cobra.Command {
 	cmd.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
 	cmd.Flags().IntVar(&o.Voters, "voters", 0, "number of nodes with a vote (default 3, or all if there are fewer)")
 	cmd.Flags().StringSliceVar(&o.Institutions, "institutions", nil, "institution of each node, such as hub,member-1,member-1 (default: each its own); this also sets the number of nodes")
+	cmd.Flags().Uint32Var(&o.Protocol, "protocol", risk.ProtocolVersion, "begin with this `protocol`, to rehearse raising it; a network with an older one has no starter rules")
 	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "give up after this time")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
@@ -92,6 +100,9 @@ new institution, and starts the node. If the command is interrupted, run it agai
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			p, err := testnet.Load(dir)
 			if err != nil {
+				return err
+			}
+			if err := wallclock.Follow(p.ProfileDir()); err != nil {
 				return err
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)

@@ -2,10 +2,18 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -13,10 +21,10 @@ func newTestnetLaterCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "later --dir DIR --by DURATION",
-		Short: "Set the clocks of all nodes ahead, to see deadlines pass",
+		Short: "Set the clocks of the network ahead, to see deadlines pass or a month end",
 		Long: `Restarts the running nodes with clocks that are ahead, to see deadlines pass. Nodes that are down
-stay down. This machine's clock does not change, and commands are dated by it, so nothing can be
-reported afterwards.`,
+stay down. This machine's clock does not change, but commands follow the network's clock if
+their profile is in DIR/profiles. Start a running console again, so that it follows too.`,
 		Example: "  risknet testnet later --dir /tmp/net --by 25h",
 		Args:    cobra.NoArgs,
 	}
@@ -33,7 +41,27 @@ reported afterwards.`,
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 		defer cancel()
-		return p.Later(ctx, time.Duration(*duration))
+		if err := errors.Join(p.Later(ctx, time.Duration(*duration)), wallclock.Follow(p.ProfileDir())); err != nil {
+			return err
+		}
+		now := wallclock.Now()
+		return emit(cmd, map[string]string{"now": now.Format(time.RFC3339)}, func(w io.Writer) {
+			if isTerminal(os.Stdout) { // scripts of earlier releases expect no output
+				fmt.Fprintf(w, inLocale("it is now %s in the network\n", "网络当前时间：%s\n"), now.Format("2006-01-02 15:04"))
+			}
+		})
 	}
 	return cmd
+}
+
+// followTestClock sets the clock of the program to the clock of the profile's network, if that is a
+// test network in which time has passed. Commands that start networks or nodes ignore the profile,
+// although the environment may name one.
+func followTestClock(cmd *cobra.Command) error {
+	profile, _ := cmd.Flags().GetString("profile")
+	path := cmd.CommandPath()
+	if profile == "" || slices.ContainsFunc([]string{"testnet", "demo", "node run"}, func(name string) bool { return strings.HasPrefix(path, "risknet "+name) }) {
+		return nil
+	}
+	return wallclock.Follow(filepath.Dir(profile))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // undoHintsJSON has facts that the user should know before confirming an undo.
@@ -37,7 +38,7 @@ const shownImports = 10
 
 // printImports prints the imports whose changes will be undone.
 func printImports(w io.Writer, p *client.UndoPlan) {
-	now := time.Now()
+	now := wallclock.Now()
 	for i, item := range p.Imports {
 		if remaining := len(p.Imports) - i; i == shownImports-1 && remaining > 1 {
 			fmt.Fprintf(w, inLocale("and %s more imports and reports, the last one at %s\n", "另有 %s 次导入或报送，最后一次在 %s\n"), formatCount(remaining), timeWithZone(p.Imports[len(p.Imports)-1].At))
