@@ -170,6 +170,9 @@ type Closing struct {
 	// Amounts are the sums of the day by currency. AmountsBefore are the sums of the previous version.
 	Amounts       []figures.Sum `json:"amounts"`
 	AmountsBefore []figures.Sum `json:"amounts_before"`
+	// LacksWalletNames means that the day is unchanged, but was closed without the names of wallets
+	// that the new figures have. A correction adds them.
+	LacksWalletNames bool `json:"lacks_wallet_names,omitempty"`
 }
 
 // CloseDays closes days of the own institution.
@@ -177,8 +180,13 @@ type Closing struct {
 // A day that was closed before with other figures needs a correction. If correct is not set, CloseDays then closes
 // none of the days, and returns the state "differs" for this day. If correct is set, CloseDays also encrypts
 // unchanged days again, for the institutions that are allowed to read them now.
+//
+// Names of wallets must come from a [WalletNamer].
 func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]Closing, error) {
 	if err := validateDays(days, now); err != nil {
+		return nil, err
+	}
+	if err := validateWalletNames(ctx, node, days); err != nil {
 		return nil, err
 	}
 	readers, err := readersOfFigures(ctx, node)
@@ -271,6 +279,23 @@ func validateDays(days []figures.Day, now time.Time) error {
 	return nil
 }
 
+// validateWalletNames refuses days with names of wallets while older programs may have to read them.
+func validateWalletNames(ctx context.Context, node FigureNode, days []figures.Day) error {
+	at := slices.IndexFunc(days, func(d figures.Day) bool { return d.HasWallets() })
+	if at < 0 {
+		return nil
+	}
+	network, err := node.Network(ctx)
+	if err == nil && network.Protocol < risk.FirstProtocolWithWalletNames {
+		err = fmt.Errorf("%s: names of wallets need protocol %d, and the network has %d; leave them out, or ask the hub to raise the protocol",
+			days[at].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
+	}
+	return err
+}
+
+// saltBytes is the size of the random part in the hash of a day.
+const saltBytes = 16
+
 // compareDay compares a day with its previous version, and sets the number, times and salt of the new version.
 func compareDay(day *figures.Day, before []figures.Day, correct bool, now time.Time) Closing {
 	result := Closing{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
@@ -286,13 +311,15 @@ func compareDay(day *figures.Day, before []figures.Day, correct bool, now time.T
 			result.State = "unchanged"
 		case correct:
 			result.Version, result.State = previous.Version+1, "corrected"
+		case previous.Equal(day.WithoutWallets()): // the day keeps its hash, although wallets have names now
+			result.State, result.LacksWalletNames = "unchanged", true
 		default:
 			result.State = "differs"
 		}
 	}
 	day.Version, day.ClosedAt = result.Version, now.UnixMilli()
 	if result.State == "closed" || result.State == "corrected" { // an unchanged day keeps its salt and so its hash
-		day.Salt = make([]byte, 16)
+		day.Salt = make([]byte, saltBytes)
 		_, _ = rand.Read(day.Salt) // Read never returns an error
 	}
 	return result
@@ -353,14 +380,14 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 
 // MonthOf returns the report of a month from the closed days that the node has.
 func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
-	from, to, err := figures.Span(month)
+	_, to, err := figures.Span(month)
 	if err != nil {
 		return nil, err
 	}
 	if thisMonth := now.Format("2006-01"); month > thisMonth {
 		return nil, fmt.Errorf("month: %s has not begun; name %s or one before", month, thisMonth)
 	}
-	closedDays, err := node.KeptDays(ctx, from, to, false)
+	closedDays, err := closedDaysUntil(ctx, node, to)
 	if err != nil {
 		return nil, err
 	}
@@ -368,10 +395,15 @@ func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	m, err := figures.Report(month, days, unread, now)
+	earlier, isUnread, err := readEarlierTotals(ctx, node)
 	if err != nil {
 		return nil, err
 	}
+	m, err := figures.ReportSinceLaunch(month, earlier, days, unread, now)
+	if err != nil {
+		return nil, err
+	}
+	m.Launch.EarlierUnread = isUnread
 	if err := addInstitutionsWithoutDays(ctx, node, m, now); err != nil {
 		return nil, err
 	}

@@ -24,7 +24,10 @@ func (n *fakeFigureNode) Profile() *Profile { return n.profile }
 func (n *fakeFigureNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
 	return &apiv1.NetworkResponse{Protocol: risk.ProtocolVersion}, nil
 }
-func (n *fakeFigureNode) KeptDays(context.Context, string, string, bool) ([]*apiv1.ClosedDay, error) {
+func (n *fakeFigureNode) KeptDays(_ context.Context, from, to string, _ bool) ([]*apiv1.ClosedDay, error) {
+	if n.day.Date < from || n.day.Date > to {
+		return nil, nil
+	}
 	return []*apiv1.ClosedDay{n.day}, nil
 }
 func (n *fakeFigureNode) DayCommitments(context.Context, string, string) (map[risk.Hash]bool, error) {

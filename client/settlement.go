@@ -34,10 +34,12 @@ type Settled struct {
 	zone *time.Location // time zone of the days in the file
 }
 
+var railField = listfile.Field{Name: "rail", Titles: "清算渠道 清算机构 clearing"}
+
 // settledTable has the columns of a settlement file.
 var settledTable = append([]listfile.Field{
 	{Name: "transaction_id"}, {Name: "transaction_date", Titles: "交易日期 日期 date"}, {Name: "time"}, {Name: "amount"}, {Name: "amount_decimal"}, {Name: "currency"},
-	{Name: "rail", Titles: "清算渠道 清算机构 clearing"}, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"},
+	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
 	{Name: "result", Titles: "交易状态 支付状态 订单状态 status trade_state trade_status"},
 	{Name: "transaction_type", Titles: "交易类型 type trade_type"}, {Name: "business_type", Titles: "业务类型"},
 }, partyFields()...)
@@ -122,7 +124,7 @@ func (s *Settled) amountUnit(columns []Column) (Amounts, error) {
 }
 
 func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
-	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Words{Rail: s.Rail}
+	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Words{Rail: s.Rail, Wallet: walletOf(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
 		if strings.HasSuffix(c.Field, "_type") && isRefund(row.Cells[i]) || c.Field == "result" && refundResults[row.Cells[i]] {
@@ -137,13 +139,9 @@ func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
 		}
 		var err error
 		switch c.Field {
-		case "rail":
-			words.Rail, err = figures.ParseRail(text)
-		case "channel":
-			words.Channel, err = figures.ParseChannel(text)
-		case "scene":
-			words.Scene, err = figures.ParseScene(text)
-		case "transaction_type", "business_type":
+		case "rail", "channel", "scene":
+			err = setWord(&words, c.Field, text)
+		case "transaction_type", "business_type", walletNameField.Name:
 		case "transaction_date": // a column time also has the date
 			if !slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "time" }) {
 				err = q.Set("time", text)
@@ -188,6 +186,19 @@ func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
 		return err
 	}
 	return s.Book.AddWithParties(partiesOf(columns, row), p.TransactionId, time.UnixMilli(p.TimeMs).In(s.zone), words, p.Amount)
+}
+
+// setWord reads the rail, the channel or the scene of payments.
+func setWord(words *figures.Words, field, text string) (err error) {
+	switch field {
+	case "rail":
+		words.Rail, err = figures.ParseRail(text)
+	case "channel":
+		words.Channel, err = figures.ParseChannel(text)
+	case "scene":
+		words.Scene, err = figures.ParseScene(text)
+	}
+	return err
 }
 
 // setAmount sets the currency and the amount in minor units, from the columns of the row and the defaults of

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
 
@@ -38,6 +39,9 @@ func partiesOf(columns []Column, row *Row) (parties figures.Parties) {
 			continue
 		}
 		field, text := subjectFields[name], row.Cells[at]
+		if brand := cellOf(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.read(text).unread != "" {
+			text = brand + ":" + text // the brand of the wallet has its own column
+		}
 		if isMerchant { // the acquirer before the number may be missing in other files
 			text, partyKind = text[strings.LastIndexByte(text, '/')+1:], 0
 			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {

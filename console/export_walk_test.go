@@ -14,7 +14,7 @@ func (c *Console) MenuPatterns() (patterns []string) {
 			path, isPage := strings.CutPrefix(pattern, "GET /")
 			_, tab := c.findMenuEntry(path)
 			isInNoMenu := !slices.ContainsFunc(sections, func(s section) bool { return s.Path == firstPart(path) })
-			if isPage && !strings.HasSuffix(path, ".csv") && (tab != "" || isInNoMenu) {
+			if isPage && !strings.HasSuffix(path, ".csv") && !strings.HasSuffix(path, ".xlsx") && (tab != "" || isInNoMenu) {
 				patterns = append(patterns, path)
 			}
 		}

@@ -14,6 +14,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/figures/workbook"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // maxOfferedMonths is the number of months from which a person chooses. Institutions cannot close
@@ -42,7 +44,7 @@ func (c *Console) readChosenMonth(v *visit) (*figures.Month, error) {
 	if month := v.URL.Query().Get("month"); month != "" {
 		return c.readMonth(v, month)
 	}
-	months := monthsBefore(time.Now())
+	months := monthsBefore(wallclock.Now())
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
 		m, err := c.readMonth(v, month)
@@ -76,13 +78,13 @@ func monthsBefore(now time.Time) (months []string) {
 func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
 	c.keys.RLock()
 	defer c.keys.RUnlock()
-	m, err := client.MonthOf(v.Context(), c.node, month, time.Now())
+	m, err := client.MonthOf(v.Context(), c.node, month, wallclock.Now())
 	if err == nil && c.role == roleAuditor {
 		openings, openingsErr := client.LoadOpenings(c.openings)
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
-		err = client.AddMembersWithoutDays(v.Context(), c.node, m, openings, time.Now())
+		err = client.AddMembersWithoutDays(v.Context(), c.node, m, openings, wallclock.Now())
 	}
 	if err != nil && len(c.node.Profile().SealingKeys) == 0 {
 		if _, fromNode := errors.AsType[*client.CallError](err); !fromNode {
@@ -130,7 +132,7 @@ func (v *visit) figuresLanguage() figures.Language {
 }
 
 func (c *Console) monthPage(v *visit) error {
-	page := &monthView{Month: v.URL.Query().Get("month"), Months: monthsBefore(time.Now())}
+	page := &monthView{Month: v.URL.Query().Get("month"), Months: monthsBefore(wallclock.Now())}
 	status := http.StatusOK
 	if m, err := c.readChosenMonth(v); err != nil {
 		status, page.Fault = statusOf(err), v.faultOf(err)
@@ -166,6 +168,21 @@ func (c *Console) monthSheet(v *visit) error {
 	return nil
 }
 
+func (c *Console) monthWorkbook(v *visit) error {
+	m, err := c.readMonthWithKnown(v)
+	if err != nil {
+		return err
+	}
+	var out bytes.Buffer
+	if err := workbook.Write(&out, m, v.figuresLanguage()); err != nil {
+		return err
+	}
+	v.w.Header().Set("Content-Type", workbook.MediaType)
+	v.w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.xlsx"`)
+	_, _ = v.w.Write(out.Bytes())
+	return nil
+}
+
 // monthPrinted shows the page that `risknet report month --out` writes. Its style is inside the
 // page, which the console's other pages do not allow. So the response allows this one style by its
 // hash.
@@ -175,7 +192,7 @@ func (c *Console) monthPrinted(v *visit) error {
 		return err
 	}
 	var out bytes.Buffer
-	if err := m.WriteHTML(&out, v.figuresLanguage(), time.Now()); err != nil {
+	if err := m.WriteHTML(&out, v.figuresLanguage(), wallclock.Now()); err != nil {
 		return err
 	}
 	style := sha256.Sum256([]byte(figures.Style))

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/xuri/excelize/v2"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
@@ -77,7 +79,14 @@ func TestMonthShowsClosedDays(t *testing.T) {
 	if wantTexts(t, sheet, "'=cmd()|"); strings.Contains(sheet, "\n=cmd") || strings.Contains(sheet, ",=cmd") || strings.Contains(sheet, ",\"=cmd") {
 		t.Errorf("the name of an institution is a formula: %s", sheet)
 	}
-	wantTexts(t, p.read(200, "month"), "月报", "泰国", "逾期报送")
+	book, err := excelize.OpenReader(strings.NewReader(p.read(200, "month.xlsx")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if amount, err := book.GetCellValue("按清算渠道和支付方式", "E3"); err != nil || amount != "2,469,135,780.24" {
+		t.Errorf("the workbook has the amount %q (%v)", amount, err)
+	}
+	wantTexts(t, p.read(200, "month"), "按清算渠道和支付方式", "上线以来累计数自首个报送日", "month.xlsx?month=", "月报", "泰国", "逾期报送")
 	wantTexts(t, p.read(200, "month?month=2001-01"), "risknet report close")
 	wantTexts(t, p.read(400, "month?month=soon"), "2026-12")
 

@@ -89,6 +89,7 @@ func (c *Console) riskPages() pages {
 
 		"GET /month":       c.monthPage,
 		"GET /month.csv":   c.monthSheet,
+		"GET /month.xlsx":  c.monthWorkbook,
 		"GET /month/print": c.monthPrinted,
 
 		"GET /exceptions":         c.exceptionsPage,

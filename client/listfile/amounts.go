@@ -34,6 +34,9 @@ func RemoveRoundingError(amount string) string {
 	if len(strings.TrimLeft(amount, "-0.")) <= sheetDigits || !binaryFraction.MatchString(amount) {
 		return amount
 	}
+	if _, decimals, _ := strings.Cut(amount, "."); len(decimals) <= 2 { // a total of years has more digits than a sheet
+		return amount
+	}
 	number, err := strconv.ParseFloat(amount, 64)
 	if err != nil {
 		return amount

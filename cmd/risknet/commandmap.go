@@ -66,7 +66,7 @@ func commandMap() []commandGroup {
 			{newConsoleCommand, nil},
 			{newAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},
 			{newAttestCommand, map[string]string{ownNodeRoles: "add"}},
-			{newReportCommand, map[string]string{reportingRoles: "close", readingRoles: "month"}},
+			{newReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
 		}},
 		{listsTitle, []commandEntry{
 			{newListCommand, map[string]string{reportingRoles: "import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},

@@ -67,6 +67,7 @@ func runScripts(t *testing.T, dir string) {
 			})
 			docs, err := filepath.Abs("../../docs")
 			env.Setenv("DOCS", docs)
+			env.Setenv("PAYMENTS", os.Getenv("RISKNET_PAYMENTS")) // the size of monthsums.txtar
 			env.Setenv("GOGC", os.Getenv("GOGC"))
 			// Only days that are over can be closed: scripts do so in the last month, and the one before.
 			lastMonth := time.Now().AddDate(0, 0, -time.Now().Day())

@@ -2,9 +2,12 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -14,12 +17,14 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
 func newReportCommand() *cobra.Command {
-	return newNoun("report", "Close days and report a month of payments", newReportCloseCommand(), newReportMonthCommand())
+	return newNoun("report", "Close days and report a month of payments", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
 // An institution closes a day when it reports the final figures of its payments on that day.
@@ -63,9 +68,10 @@ A closed day does not change. To correct it, close it again with all its files a
 makes a new version, which the report shows.
 
 A file is csv, xlsx or ndjson. Each row has time and amount, and can have transaction_id, currency,
-rail (` + strings.Join(figures.Rails, ", ") + `), channel, scene, country, payer_country, result and transaction_type. Payments with the
-result declined do not count, and neither do refunds and reversals, by their type. --none closes a
-day without payments. Days begin at midnight of this machine's time zone (TZ).`,
+rail (` + strings.Join(figures.Rails, ", ") + `), channel, scene, country, payer_country,
+wallet_name, result and transaction_type. Payments with the result declined do not count, and
+neither do refunds and reversals, by their type. --none closes a day without payments. Days begin at
+midnight of this machine's time zone (TZ).`,
 		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
@@ -115,7 +121,10 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		if out.Days, err = client.CloseDays(cmd.Context(), c, days, o.correct, time.Now()); err != nil {
+		if err := nameWallets(cmd, c, days); err != nil {
+			return err
+		}
+		if out.Days, err = client.CloseDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err != nil {
 			return err
 		}
 		if newSigner != nil {
@@ -136,6 +145,28 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 	})
 }
 
+// nameWallets gives the wallets in the days the names that reports use.
+func nameWallets(cmd *cobra.Command, c *client.Client, days []figures.Day) error {
+	if !slices.ContainsFunc(days, func(d figures.Day) bool { return d.HasWallets() }) {
+		return nil
+	}
+	namer, err := client.NewWalletNamer(cmd.Context(), c)
+	if err != nil {
+		return err
+	}
+	for i := range days {
+		days[i].Figures = namer.Rename(days[i].Figures)
+	}
+	noteWallets(cmd, namer)
+	return nil
+}
+
+func noteWallets(cmd *cobra.Command, namer *client.WalletNamer) {
+	if warning := namer.Warning(); warning != "" {
+		note(cmd, "warning: %s", warning)
+	}
+}
+
 // compareWithClosed returns, for each day, what would change if the day was closed with these files. If no
 // node answers, compare cannot know which days are closed already. It then returns only the sums of
 // the payments in the files.
@@ -143,8 +174,11 @@ func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day)
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
+		err = nameWallets(cmd, c, days)
+	}
+	if err == nil {
 		var closings []client.Closing
-		if closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, time.Now()); err == nil {
+		if closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err == nil {
 			return closings
 		}
 	}
@@ -229,14 +263,18 @@ func (o *closeOptions) addFile(cmd *cobra.Command, settlement *client.Settled, p
 	return err
 }
 
-func (j *closedDaysJSON) print(w io.Writer) {
+func printRowFaults(w io.Writer, faults []rowFaultJSON) {
 	const maxShown = 20
-	for _, f := range j.Faults[:min(len(j.Faults), maxShown)] {
+	for _, f := range faults[:min(len(faults), maxShown)] {
 		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, f.Error)
 	}
-	if more := len(j.Faults) - maxShown; more > 0 {
+	if more := len(faults) - maxShown; more > 0 {
 		fmt.Fprintf(w, "… and %s more\n", countText(more, "row"))
 	}
+}
+
+func (j *closedDaysJSON) print(w io.Writer) {
+	printRowFaults(w, j.Faults)
 	var lines []table.Row
 	for _, day := range j.Days {
 		state := day.State
@@ -245,6 +283,9 @@ func (j *closedDaysJSON) print(w io.Writer) {
 		}
 		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
 			state += fmt.Sprintf(" (%s of %s before)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
+		}
+		if day.LacksWalletNames {
+			state += " (closed without names of wallets; --correct adds them)"
 		}
 		lines = append(lines, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
 	}
@@ -273,34 +314,36 @@ func sumsText(sums []figures.Sum) string {
 }
 
 func newReportMonthCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "month YYYY-MM", Short: "Report a month: by rail, by scene, and across borders",
-		Long: `Report a month from its closed days: daily averages, the change from the month before, and sums
-since January, together with checks, listings and complaints of the month. A member sees its own
-payments; the hub and auditors see those of all members.
+	cmd := &cobra.Command{Use: "month YYYY-MM", Short: "Report a month: by rail and channel, and foreign wallets by name",
+		Long: `Report a month from its closed days. The first tables have each rail by channel, and foreign
+wallets by name, with daily averages, the change from the month before, and totals since launch.
+Further tables have sums since January, and the checks, listings and complaints of the month. A
+member sees its own payments; the hub and auditors see the payments of all members.
 
-The file of --out is a page that prints well (.html) or a table for spreadsheets (.csv).`,
+The file of --out is a page that prints well (.html), a workbook (.xlsx) or a plain table (.csv).
+Pages and workbooks have charts. They are in Chinese, unless --lang or LANG names another language.`,
 		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
-	file := cmd.Flags().String("out", "", "write the report to this `file`, .html or .csv")
+	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		l, err := reportLanguage(*language)
+		l, err := reportLanguage(*language, *file)
 		if err != nil {
 			return err
 		}
 		if _, _, err := figures.Span(args[0]); err != nil {
 			return usageError{err}
 		}
-		if *file != "" && !strings.HasSuffix(*file, ".html") && !strings.HasSuffix(*file, ".csv") {
-			return bilingualUsage("文件名 %s 须以 .html 或 .csv 结尾", "out: %s must end with .html or .csv", *file)
+		if *file != "" && !slices.Contains([]string{".html", ".xlsx", ".csv"}, filepath.Ext(*file)) {
+			return bilingualUsage("文件名 %s 须以 .html、.xlsx 或 .csv 结尾", "out: %s must end with .html, .xlsx or .csv", *file)
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			month, err := client.MonthOf(cmd.Context(), c, args[0], time.Now())
+			month, err := client.MonthOf(cmd.Context(), c, args[0], wallclock.Now())
 			if err != nil {
 				return err
 			}
 			openings, err := client.LoadOpenings(openingsFile(cmd))
 			if err == nil {
-				err = client.AddMembersWithoutDays(cmd.Context(), c, month, openings, time.Now())
+				err = client.AddMembersWithoutDays(cmd.Context(), c, month, openings, wallclock.Now())
 			}
 			if err != nil {
 				return err
@@ -321,10 +364,14 @@ The file of --out is a page that prints well (.html) or a table for spreadsheets
 	return cmd
 }
 
-func reportLanguage(name string) (figures.Language, error) {
+// reportLanguage returns the language of a report that is written to a file, or to the terminal if
+// the path is empty. Pages and workbooks go to the supervisor, so they are in Chinese if neither the
+// name nor the locale says otherwise.
+func reportLanguage(name, path string) (figures.Language, error) {
 	switch name {
 	case "":
-		if chinese() {
+		locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"), "C"), ".")
+		if chinese() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
 			return figures.Chinese, nil
 		}
 		return figures.English, nil
@@ -337,10 +384,13 @@ func reportLanguage(name string) (figures.Language, error) {
 func writeMonth(cmd *cobra.Command, month *figures.Month, l figures.Language, path string) error {
 	text := &bytes.Buffer{}
 	var err error
-	if strings.HasSuffix(path, ".csv") {
+	switch filepath.Ext(path) {
+	case ".csv":
 		err = month.WriteCSV(text, l)
-	} else {
-		err = month.WriteHTML(text, l, time.Now())
+	case ".xlsx":
+		err = workbook.Write(text, month, l)
+	default:
+		err = month.WriteHTML(text, l, wallclock.Now())
 	}
 	if err == nil {
 		err = durable.ReplaceFile(path, text.Bytes())
@@ -367,6 +417,9 @@ func printMonth(w io.Writer, month *figures.Month, l figures.Language) {
 			lines = append(lines, newTableRow(cells))
 		}
 		printColumns(w, t.Texts, newTableRow(t.Head), lines)
+		if t.Note != "" {
+			fmt.Fprintln(w, t.Note)
+		}
 	}
 }
 

@@ -1,0 +1,200 @@
+package client
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/risk"
+)
+
+// The hub enters the payments from before the first closed day as earlier totals
+// ([figures.EarlierTotals]). Nodes store them like a closed day of the hub, under the date
+// [risk.EarlierTotalsDate]. Only the hub can put a hash for this date into the ledger, so readers
+// accept only totals that have this hash.
+
+// EarlierTotalsNode stores closed days, and returns their hashes in the ledger. [Client] implements
+// EarlierTotalsNode.
+type EarlierTotalsNode interface {
+	FigureNode
+	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
+}
+
+// EarlierTotalsChange is the effect that new earlier totals have. [PlanEarlierTotals] returns it, and
+// [EarlierTotalsChange.Send] makes it.
+type EarlierTotalsChange struct {
+	// State is entered, corrected, unchanged, sealed again or differs, as for a [Closing].
+	State string
+	// Totals are the new totals with their version. Before is nil if there were none, or if they
+	// cannot be read.
+	Totals, Before *figures.EarlierTotals
+
+	node        EarlierTotalsNode
+	readers     [][]byte
+	isCommitted bool // the ledger has the hash of Totals
+}
+
+// PlanEarlierTotals compares earlier totals with the totals that the hub has entered before. Other
+// totals need a correction. If correct is not set, their state is "differs".
+func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, correct bool, now time.Time) (*EarlierTotalsChange, error) {
+	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
+		return nil, err
+	}
+	readers, err := readersOfFigures(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	committed, err := node.DayCommitments(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := node.KeptDays(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate, true)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := node.Profile().sealingKeys()
+	if err != nil {
+		return nil, err
+	}
+	c := &EarlierTotalsChange{Totals: &totals, node: node, readers: readers}
+	lastVersion := len(committed) // the ledger has a version even if the node has lost its files
+	if len(stored) > 0 {
+		lastVersion, c.Before = int(stored[0].Version), decryptEarlierTotals(stored[0], keys)
+	}
+	isEqual := c.Before != nil && c.Before.Equal(&totals)
+	switch {
+	case isEqual && committed[risk.CommitDay(c.Before.Commits())]:
+		c.Totals, c.isCommitted, c.State = c.Before, true, "unchanged"
+		if correct {
+			c.State = "sealed again"
+		}
+		return c, nil
+	case isEqual && len(committed) == 0: // an earlier run ended before it sent the hash
+		c.Totals, c.State = c.Before, "entered"
+		return c, nil
+	case lastVersion == 0:
+		c.State = "entered"
+	case correct:
+		c.State = "corrected"
+	default:
+		c.State, totals.Version = "differs", lastVersion
+		return c, nil
+	}
+	totals.Version, totals.Salt = lastVersion+1, make([]byte, saltBytes)
+	_, _ = rand.Read(totals.Salt) // Read never returns an error
+	return c, nil
+}
+
+func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *figures.EarlierTotals, now time.Time) error {
+	network, err := node.Network(ctx)
+	switch {
+	case err != nil:
+		return err
+	case node.Profile().Reporter != network.Hub:
+		return bilingual.Errorf("只有清算机构可以录入期初累计数，请使用清算机构的配置文件", "profile: only the hub enters earlier totals; use the hub's profile")
+	case network.Protocol < risk.FirstProtocolWithEarlierTotals:
+		return bilingual.Errorf("期初累计数需要协议版本 %d，当前为 %d，请先用 risknet cluster protocol --raise %[1]d 升级",
+			"network: earlier totals need protocol %d, and the network has %d; raise it with risknet cluster protocol --raise %[1]d", risk.FirstProtocolWithEarlierTotals, network.Protocol)
+	case len(totals.Figures) == 0:
+		return bilingual.Errorf("文件中没有交易笔数，请按清算渠道和支付方式逐行填写", "file: has no payments; write a row for each rail and channel")
+	}
+	if err := totals.Valid(); err != nil {
+		return err
+	}
+	if totals.Until >= now.Format(time.DateOnly) {
+		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over; name the last day that the totals include", totals.Until)
+	}
+	return nil
+}
+
+// Send stores the totals, and then puts their hash into the ledger. It does nothing in the states
+// "unchanged" and "differs". Reports leave out totals without a hash, so a run that fails between the
+// two steps has to be repeated.
+func (c *EarlierTotalsChange) Send(ctx context.Context, to Sender, now time.Time) error {
+	if c.State == "unchanged" || c.State == "differs" {
+		return nil
+	}
+	text, err := json.Marshal(c.Totals)
+	if err != nil {
+		return err
+	}
+	encrypted, err := sealed.SealLetter(text, c.readers...)
+	if err != nil {
+		return err
+	}
+	day := &apiv1.ClosedDay{Date: risk.EarlierTotalsDate, Version: uint32(c.Totals.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: c.Totals == c.Before}
+	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted {
+		return err
+	}
+	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.Commits())}
+	if _, err := to.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
+		return fmt.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
+	}
+	return nil
+}
+
+// decryptEarlierTotals returns nil if the totals are invalid, or were encrypted for other readers.
+func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.EarlierTotals {
+	text, err := sealed.Open(stored.Sealed, keys...)
+	totals := &figures.EarlierTotals{}
+	if err != nil || json.Unmarshal(text, totals) != nil || totals.Version != int(stored.Version) || totals.Valid() != nil {
+		return nil
+	}
+	return totals
+}
+
+// readEarlierTotals returns the earlier totals for a report of the hub or an auditor. A member gets
+// none, because they include the payments of all institutions. isUnread means that the ledger has a
+// hash of earlier totals, but no totals with this hash can be read.
+func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.EarlierTotals, isUnread bool, err error) {
+	ledger, hasLedger := node.(committedNode)
+	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
+		return nil, false, nil
+	}
+	committed, err := ledger.DayCommitments(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate)
+	if err != nil || len(committed) == 0 {
+		return nil, false, err
+	}
+	stored, err := node.KeptDays(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate, false)
+	if err != nil {
+		return nil, false, err
+	}
+	keys, err := node.Profile().sealingKeys()
+	if err != nil {
+		return nil, false, err
+	}
+	for _, day := range stored {
+		if totals := decryptEarlierTotals(day, keys); totals != nil && committed[risk.CommitDay(totals.Commits())] {
+			return totals, false, nil
+		}
+	}
+	return nil, true, nil
+}
+
+// maxAskedDays is the longest period for which a node lists closed days at once.
+const maxAskedDays = 800
+
+// closedDaysUntil returns all closed days up to a date, the oldest first.
+func closedDaysUntil(ctx context.Context, node MonthNode, until string) (days []*apiv1.ClosedDay, err error) {
+	from, fromErr := time.Parse(time.DateOnly, risk.EarlierTotalsDate)
+	last, err := time.Parse(time.DateOnly, until)
+	if err := errors.Join(fromErr, err); err != nil {
+		return nil, err
+	}
+	for from = from.AddDate(0, 0, 1); !from.After(last); from = from.AddDate(0, 0, maxAskedDays) {
+		part, err := node.KeptDays(ctx, from.Format(time.DateOnly), min(from.AddDate(0, 0, maxAskedDays-1).Format(time.DateOnly), until), false)
+		if err != nil {
+			return nil, err
+		}
+		days = append(days, part...)
+	}
+	return days, nil
+}

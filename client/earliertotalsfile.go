@@ -1,0 +1,113 @@
+package client
+
+import (
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/bilingual"
+)
+
+// earlierTotalsTable has the columns of a file with earlier totals; see [figures.EarlierTotals].
+var earlierTotalsTable = []listfile.Field{
+	{Name: "count", Titles: "笔数 累计笔数 交易笔数 累计交易笔数 payments", Required: true},
+	{Name: "amount", Titles: "累计金额 累计交易金额", Required: true, Alternative: "amount_decimal"}, {Name: "amount_decimal"}, {Name: "currency"},
+	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
+}
+
+// EarlierTotalsRows returns the options for reading a file with earlier totals.
+func EarlierTotalsRows(o RowOptions) RowOptions { return o.WithFields(earlierTotalsTable) }
+
+// multipleOfPayments matches a unit such as 万笔 in the title of the counts.
+var multipleOfPayments = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
+
+// ReadTotals reads a file in which each row has the number and the amount of many payments. It adds
+// up rows with the same words. It uses the defaults and Reject of s, and leaves its book empty.
+func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
+	for _, c := range rows.Columns {
+		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {
+			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
+				"column: %q says that its counts are multiples; write out each count, and take the unit out of the title", c.Name)
+		}
+	}
+	amounts, err := s.amountUnit(rows.Columns)
+	if err != nil {
+		return nil, err
+	}
+	rows.SetDefaultUnit(string(amounts))
+	var list []figures.Figure
+	for {
+		row, err := rows.Next()
+		if errors.Is(err, io.EOF) {
+			return figures.Merge(list), nil
+		}
+		if err != nil {
+			return nil, bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
+		}
+		if IsTotal(strings.TrimLeft(row.Text, ",;|\t")) || slices.ContainsFunc(row.Cells, IsTotal) { // such as 银联,小计
+			continue
+		}
+		s.Read++
+		if figure, err := s.readTotal(rows.Columns, &row, amounts); err != nil {
+			s.Reject(row.Line, err)
+		} else if figure.Count > 0 {
+			list = append(list, figure)
+		}
+	}
+}
+
+func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (f figures.Figure, err error) {
+	if row.Fault != "" {
+		return f, row.Err()
+	}
+	q, amountText := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, ""
+	f.Rail, f.Wallet = s.Rail, walletOf(columns, row)
+	for i, c := range columns {
+		switch text := row.Cells[i]; {
+		case c.Field == "count":
+			f.Count, err = parseCount(text)
+		case text == "" || c.Field == walletNameField.Name:
+		case c.Field == "rail" || c.Field == "channel" || c.Field == "scene":
+			err = setWord(&f.Words, c.Field, text)
+		default:
+			if strings.HasPrefix(c.Field, "amount") {
+				amountText = text
+			}
+			err = q.Set(c.Field, text)
+		}
+		if err != nil {
+			return f, err
+		}
+	}
+	if amountText == "" {
+		return f, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; write the total amount of these payments")
+	}
+	if err := s.setAmount(&q); err != nil {
+		return f, err
+	}
+	if err := validateSign(amountText, q.Payment.Currency); err != nil {
+		return f, err
+	}
+	if f.Amount, f.Currency = q.Payment.Amount, q.Payment.Currency; f.Count == 0 && f.Amount > 0 {
+		return f, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: is 0, but the amount is not; correct one of them")
+	}
+	return f, f.Fill(q.Payment.PayerCountry, q.Payment.Country)
+}
+
+// parseCount reads a number of payments, such as 1,250,000.
+func parseCount(text string) (int64, error) {
+	whole, decimals, isNumber := splitAmount(strings.TrimSpace(norm.NFKC.String(text)))
+	count, err := strconv.ParseInt(whole, 10, 64)
+	if !isNumber || strings.Trim(decimals, "0") != "" || err != nil {
+		return 0, bilingual.Errorf("笔数：%q 不是整数，请填写如 1250000，不要以万、亿为单位", "count: %q is not a number of payments; write all its digits, as in 1250000", text)
+	}
+	return count, nil
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+// earlierOptions has the flags with which the hub enters earlier totals: the payments from before
+// the first closed day.
+type earlierOptions struct {
+	closeOptions
+	file   string
+	totals figures.EarlierTotals
+}
+
+type earlierTotalsJSON struct {
+	State    string           `json:"state"`
+	Version  int              `json:"version"`
+	Launched string           `json:"launched"`
+	Until    string           `json:"until"`
+	Payments int64            `json:"payments"`
+	Amounts  []figures.Sum    `json:"amounts"`
+	Figures  []figures.Figure `json:"figures"`
+	Faults   []rowFaultJSON   `json:"faults"`
+
+	before *figures.EarlierTotals
+}
+
+func newReportEarlierCommand() *cobra.Command {
+	o := &earlierOptions{}
+	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payments from before the first closed day, for the totals since launch",
+		Long: `Enter the number and the amount of all payments from the launch until the day before institutions
+began to close days. The hub does this once. The reports of the hub and the auditors add these
+earlier totals to the totals since launch. Closed days up to --until are not added again.
+
+The totals are encrypted for the hub and the auditors, and their hash enters the ledger. To change
+them, run the command again with --correct: this makes a new version, which the report shows.
+
+The file is csv, xlsx or ndjson. Each row has count and amount, and can have rail, channel, scene,
+country, payer_country, wallet_name and currency, as in the files of risknet report close.`,
+		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
+	f := cmd.Flags()
+	f.StringVar(&o.file, "file", "", "a `file` with a row for each rail and channel, and for each foreign wallet (required)")
+	o.table = addTableFlags(cmd, tableFormats)
+	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
+	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
+	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts: fen or yuan")
+	f.StringVar(&o.currency, "currency", "CNY", "currency of rows that name none")
+	f.BoolVar(&o.correct, "correct", false, "replace the totals that were entered before")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be entered, and enter nothing")
+	requireFlags(cmd, "file", "launched", "until")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return o.enter(cmd) }
+	return cmd
+}
+
+func openEarlierTotals(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	return client.NewRowReader(in, client.EarlierTotalsRows(options))
+}
+
+// readTotals reads the file into o.totals, and returns the rows that cannot be read.
+func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) {
+	settlement, err := o.newSettlement()
+	if err != nil {
+		return nil, err
+	}
+	faults := []rowFaultJSON{}
+	settlement.Reject = func(line int, err error) { faults = append(faults, rowFaultJSON{o.file, line, err.Error()}) }
+	file, _, _, err := openInput(cmd, o.file)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	rows, err := o.table.open(cmd, file, openEarlierTotals)
+	if err != nil {
+		return nil, err
+	}
+	o.totals.Figures, err = settlement.ReadTotals(rows)
+	noteRows(cmd, rows)
+	return faults, err
+}
+
+func (o *earlierOptions) enter(cmd *cobra.Command) error {
+	if err := o.totals.ValidDates(); err != nil {
+		return usageError{err}
+	}
+	faults, err := o.readTotals(cmd)
+	if err != nil {
+		return err
+	}
+	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: faults}
+	if len(faults) > 0 {
+		_ = emit(cmd, out, func(w io.Writer) { printRowFaults(w, faults) })
+		return fmt.Errorf("file: %s cannot be read, so nothing was entered; correct the file", countText(len(faults), "row"))
+	}
+	return withAuthor(cmd, func(c *client.Client, author *client.Author) error {
+		namer, err := client.NewWalletNamer(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
+		o.totals.Figures = namer.Rename(o.totals.Figures)
+		change, err := client.PlanEarlierTotals(cmd.Context(), c, o.totals, o.correct, wallclock.Now())
+		if err != nil {
+			return err
+		}
+		noteWallets(cmd, namer)
+		sums := figures.Day{Figures: change.Totals.Figures}
+		out.State, out.Version, out.Payments, out.Amounts, out.Figures, out.before = change.State, change.Totals.Version, sums.Payments(), sums.Amounts(), sums.Figures, change.Before
+		if !o.dryRun {
+			err = change.Send(cmd.Context(), author, wallclock.Now())
+		} else if out.State != "unchanged" && out.State != "differs" {
+			out.State = "would be " + out.State
+		}
+		if err == nil {
+			err = emit(cmd, out, out.print)
+		}
+		if err == nil && out.State == "differs" && !o.dryRun {
+			err = errors.New("file: other earlier totals were entered before, so nothing was changed; to replace them, add --correct")
+		}
+		return err
+	})
+}
+
+func (j *earlierTotalsJSON) print(w io.Writer) {
+	describe := func(launched, until string, list []figures.Figure) string {
+		sums := figures.Day{Figures: list}
+		return fmt.Sprintf("%s of %s, from %s to %s", countText(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
+	}
+	state := j.State
+	if j.Version > 1 && state != "differs" {
+		state += fmt.Sprintf(", version %d", j.Version)
+	}
+	fmt.Fprintf(w, "%s: %s\n", state, describe(j.Launched, j.Until, j.Figures))
+	if b := j.before; b != nil && (b.Version != j.Version || state == "differs") {
+		fmt.Fprintf(w, "before: %s\n", describe(b.Launched, b.Until, b.Figures))
+	}
+}
