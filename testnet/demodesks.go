@@ -9,7 +9,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -42,7 +41,7 @@ func (l *simulation) fillDesks(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{l.closeYesterday, l.admitInstitution, l.proposeRules} {
+	for _, step := range []func(context.Context) error{l.closePastDays, l.admitInstitution, l.proposeRules} {
 		if err := l.await(ctx, explain.Say("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
 			return err
 		}
@@ -76,33 +75,6 @@ func (l *simulation) assignHold(ctx context.Context) error {
 
 // setClocksToPresent sets the clocks of the nodes to the present.
 func (l *simulation) setClocksToPresent(ctx context.Context) error { return l.moveClocks(ctx, 0) }
-
-// closeYesterday closes yesterday's figures for the acquirer. The wallet still has to close its own.
-func (l *simulation) closeYesterday(ctx context.Context) error {
-	now := time.Now()
-	yesterday := now.AddDate(0, 0, -1).Format(time.DateOnly)
-	day := figures.Day{Date: yesterday}
-	for _, share := range []struct {
-		channel string
-		percent int64
-	}{{"app", 40}, {"mini_program", 25}, {"qr_static", 25}, {"web", 10}} {
-		count := 24 * paymentsPerHour * share.percent / 100
-		day.Figures = append(day.Figures, figures.Figure{Words: figures.Words{Rail: "netsunion", Channel: share.channel, Scene: "domestic", Currency: "CNY"}, Count: count, Amount: 9100 * count})
-	}
-	c, err := l.net.Client(l.acquirer, "") // this client has the new sealing key
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if _, err := client.CloseDays(ctx, c, []figures.Day{day}, false, now); err != nil {
-		return err
-	}
-	author, err := client.NewAuthor(ctx, c)
-	if err == nil {
-		_, err = client.CommitDays(ctx, c, author, yesterday, yesterday)
-	}
-	return err
-}
 
 // admitInstitution brings a new institution to the stage of its conformance test. The institution has no node
 // yet.
@@ -175,7 +147,8 @@ func (l *simulation) proposeRules(ctx context.Context) error {
 	return c.PutDraft(ctx, drafted.Draft)
 }
 
-// makeManyPayments makes many payments at once, and reports the outcomes of most of them.
+// makeManyPayments makes many payments at once, and reports the outcomes of most of them. Two rules
+// match payments to many merchants, because members report only such numbers to the hub.
 func (l *simulation) makeManyPayments(ctx context.Context) error {
 	orders, outcomes := make([]order, trialPayments), []*apiv1.PaymentOutcome{}
 	for i := range orders {
@@ -183,6 +156,10 @@ func (l *simulation) makeManyPayments(ctx context.Context) error {
 		switch {
 		case i%20 == 0:
 			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_fraud"})
+		case i%20 == 4:
+			orders[i].channel, orders[i].amount = "qr_static", orders[i].amount+50_000
+		case i%40 == 8:
+			orders[i].category = "7995" // betting
 		case i%4 != 0:
 			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_good"})
 		}

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -72,15 +73,68 @@ func TestDemoHasTasksForEachDesk(t *testing.T) {
 		t.Error("no institution has many reports with some errors")
 	}
 	yesterday := time.Now().AddDate(0, 0, -1).Format(time.DateOnly)
-	if days, err := c.KeptDays(p.ctx, yesterday, yesterday, false); err != nil || len(days) != 1 {
-		t.Errorf("%d institutions have closed yesterday, %v", len(days), err)
-	}
+	await.Condition(t, "one institution to have closed yesterday", func() bool {
+		days, err := c.KeptDays(p.ctx, yesterday, yesterday, false)
+		return err == nil && len(days) == 1
+	})
 	network, err := c.Network(p.ctx)
 	p.must(err)
 	if size := network.Head.GetSize(); size < 130 {
 		t.Errorf("the ledger has %d entries", size)
 	}
 	p.wantRulesToSign(c)
+	p.wantReportOfLastMonth()
+	p.wantHitsAfterOutage(c)
+}
+
+// wantReportOfLastMonth reads the report as the auditor. Both members have closed each day in time.
+func (p *demoWithPast) wantReportOfLastMonth() {
+	c, err := p.net.Client("auditor", "")
+	p.must(err)
+	defer c.Close()
+	now := time.Now()
+	lastDay := now.AddDate(0, 0, -now.Day())
+	want := 2 * lastDay.Day()
+	if now.Day() == 1 { // the wallet has not closed yesterday
+		want--
+	}
+	month := lastDay.Format("2006-01")
+	await.Condition(p.T, "the hub to have the days of last month", func() bool {
+		days, err := c.KeptDays(p.ctx, month+"-01", lastDay.Format(time.DateOnly), false)
+		return err == nil && len(days) == want
+	})
+	report, err := client.MonthOf(p.ctx, c, month, now)
+	p.must(err)
+	if report.Closed == 0 || len(report.Late)+len(report.Unread)+len(report.Uncommitted) > 0 {
+		p.Errorf("closed %d, late %v, unread %v, not in the ledger %v", report.Closed, report.Late, report.Unread, report.Uncommitted)
+	}
+}
+
+// wantHitsAfterOutage counts the hits of rules as the hub. A member is missing only while its node is down.
+func (p *demoWithPast) wantHitsAfterOutage(c *client.Client) {
+	countHits := func() *apiv1.HitsResult {
+		hits, err := c.AskHits(p.ctx, &apiv1.CountHitsRequest{FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
+		p.must(err)
+		return hits
+	}
+	p.must(p.toggleNode(p.ctx))
+	if missing := countHits().Reach.Missing; len(missing) != 1 {
+		p.Errorf("while a node is down, %v are missing", missing)
+	}
+	p.must(p.toggleNode(p.ctx))
+	await.Condition(p.T, "the status to have all nodes", func() bool {
+		rows, err := c.Status(p.ctx)
+		return err == nil && !slices.ContainsFunc(rows, func(n *apiv1.StatusRow) bool { return n.Role == "down" })
+	})
+	hits := countHits()
+	if len(hits.Reach.Missing) > 0 {
+		p.Errorf("all nodes answer, but %v are missing", hits.Reach.Missing)
+	}
+	for _, rule := range []string{"static-code-limit", "betting-category"} {
+		if !slices.ContainsFunc(hits.Rules, func(r *apiv1.RuleHits) bool { return r.Rule == rule && r.Live.GetAll().GetPayments() > 0 }) {
+			p.Errorf("the members report no number for %s", rule)
+		}
+	}
 }
 
 // wantRefusedPayments finds the refused payments of last night, and the counts of payments on the days before.

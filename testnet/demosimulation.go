@@ -85,8 +85,9 @@ type simulation struct {
 
 // order is one payment.
 type order struct {
-	number, merchant string
-	amount           int64 // fen
+	number, merchant  string
+	amount            int64  // fen
+	channel, category string // empty means a random one
 }
 
 // partners returns the institutions of the payees and of the payers.
@@ -172,7 +173,7 @@ func (l *simulation) watchMerchants(ctx context.Context) error {
 // newOrder returns an order with a random merchant and amount.
 func (l *simulation) newOrder() order {
 	l.orders++
-	return order{fmt.Sprintf("D%09d", l.orders), demoMerchant(l.random.IntN(demoMerchants)), 100 + int64(l.random.ExpFloat64()*9000)}
+	return order{number: fmt.Sprintf("D%09d", l.orders), merchant: demoMerchant(l.random.IntN(demoMerchants)), amount: 100 + int64(l.random.ExpFloat64()*9000)}
 }
 
 // makePayment makes a payment from a random customer to a random merchant.
@@ -211,8 +212,8 @@ func (l *simulation) questionOf(payment order) (*client.Question, error) {
 	q := &client.Question{}
 	for _, field := range [][2]string{
 		{"transaction_id", payment.number}, {"amount", fmt.Sprint(payment.amount)}, {"currency", "CNY"}, {"country", "CN"},
-		{"channel", []string{"qr_static", "app", "mini_program", "web"}[l.random.IntN(4)]},
-		{"mcc", []string{"5411", "5812", "5691", "5944"}[l.random.IntN(4)]},
+		{"channel", cmp.Or(payment.channel, []string{"qr_static", "app", "mini_program", "web"}[l.random.IntN(4)])},
+		{"mcc", cmp.Or(payment.category, []string{"5411", "5812", "5691", "5944"}[l.random.IntN(4)])},
 		{"payee.merchant", payment.merchant}, {"payer.device", fmt.Sprintf("demo-%04d", payer)}, {"payer.ip", fmt.Sprintf("198.51.100.%d", payer%256)},
 	} {
 		if err := q.Set(field[0], field[1]); err != nil {
