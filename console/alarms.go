@@ -1,8 +1,11 @@
 package console
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // alarmsInChinese has a Chinese explanation for each kind of alarm in node/alarms/kinds.go. An
@@ -77,4 +80,27 @@ func (l locale) alarmText(alarm string) string {
 		}
 	}
 	return "节点告警，请联系节点运维人员：" + alarm
+}
+
+// ruleOffAlarm matches the alarm that every node raises while a rule is off; see node/rulesoff.go.
+var ruleOffAlarm = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
+
+// describeRulesOff returns one sentence for each rule that is off according to the alarms of the nodes.
+func (l locale) describeRulesOff(nodes []nodeView) (sentences []string) {
+	isDescribed := map[string]bool{}
+	for _, n := range nodes {
+		for _, alarm := range n.Alarms {
+			match := ruleOffAlarm.FindStringSubmatch(alarm)
+			if match == nil || isDescribed[match[1]] {
+				continue
+			}
+			rule, until := match[1], match[2]
+			if at, err := time.Parse(time.RFC3339, until); err == nil {
+				until = l.short(at.UnixMilli())
+			}
+			isDescribed[rule] = true
+			sentences = append(sentences, fmt.Sprintf(l.either("The hub has turned rule %s off until %s.", "清算机构已停用规则 %s，至 %s 自动恢复。"), rule, until))
+		}
+	}
+	return sentences
 }

@@ -25,6 +25,8 @@ const (
 	// groupsPerPage is the number of groups on the page of all alerts. paymentsPerGroup is the
 	// number of payments on the page of one group.
 	groupsPerPage, paymentsPerGroup = 20, 200
+	// firstPayments is the number of payments of each group on the page of all alerts.
+	firstPayments = 10
 )
 
 type alertsView struct {
@@ -46,6 +48,8 @@ type alertView struct {
 	Amounts                  []string // of payments that passed or can go on, by currency
 	CanGoOn                  string   // why these payments can go on; only after a change of rules
 	Listing                  string   // address of the listing's page
+	Subject                  string   // address of the subject's page
+	Number                   string   // the identifier, while the console remembers it
 
 	Actions, Results field
 	Fault            *fault
@@ -66,7 +70,9 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 		view.Title, view.CanGoOn = v.either("Payments that can go on", "可继续的交易"), v.format(explain.ReleasedPayments(newest.Cause))
 	}
 	if newest.Token != nil {
-		view.Listing = address("listings/"+newest.Listing, url.Values{"subject": {subjectText(&apiv1.Subject{Kind: newest.Kind, Tokens: []*apiv1.AskedToken{newest.Token}})}})
+		subject := &apiv1.Subject{Kind: newest.Kind, Tokens: []*apiv1.AskedToken{newest.Token}}
+		query := url.Values{"subject": {subjectText(subject)}}
+		view.Listing, view.Subject, view.Number = address("listings/"+newest.Listing, query), address("about", query), v.console.identifiers.identifierOf(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.payments {
@@ -114,7 +120,7 @@ func (c *Console) alertsPage(v *visit) error {
 	from = max(0, min(from, len(groups)))
 	shownGroups := groups[from:min(from+groupsPerPage, len(groups))]
 	for _, g := range shownGroups {
-		page.Groups = append(page.Groups, v.alertView(g, 3))
+		page.Groups = append(page.Groups, v.alertView(g, firstPayments))
 	}
 	if from+groupsPerPage < len(groups) {
 		page.Next = "alerts?from=" + strconv.Itoa(from+groupsPerPage)

@@ -36,6 +36,7 @@ type field struct {
 	Words                       []string
 	Options                     []option // a list like Words, but without an empty choice
 	Institutions                []institutionChoice
+	isAboutPerson               bool // the risk types of persons come first
 }
 
 // option is a choice with its text.

@@ -179,7 +179,7 @@ var hubInChinese = map[string]string{
 	"Missing for the next stage": "进入下一阶段所缺",
 	"Reports":                    "报送记录数",
 	"Lifted as an error":         "因误报解除",
-	"Accurate":                   "准确率",
+	"Weight of its reports":      "报送权重",
 	"Reporting id":               "报送机构编号",
 	"Institution's role":         "机构角色",
 	"Stage":                      "准入阶段",

@@ -39,10 +39,10 @@ var inboxInChinese = map[string]string{
 var inboxWordsInChinese = map[string]string{
 	"subject_listed": "本机构客户被列入名单", "subject_suspended": "本机构客户的名单记录已暂停", "subject_cleared": "本机构客户已解除名单",
 	"report_lifted": "本机构报送的记录已被解除", "report_suspended": "本机构报送的记录已被暂停", "report_resumed": "本机构报送的记录已恢复",
-	"reports_undone": "清算机构已撤回本机构的报送", "word_lost_weight": "本机构报送的权重已降低", "payments_cleared": "已放行交易收款方的名单记录属于误报",
+	"reports_undone": "清算机构已撤回本机构的报送", "word_lost_weight": "本机构报送的权重已降低", "payments_cleared": "已通过交易收款方的名单记录属于误报",
 	"complaint_passed": "申诉已提交清算机构", "complaints_passed": "有待受理的申诉", "products_asked": "有待处理的产品开通申请", "product_asked": "已申请开通产品", "product_decided": "清算机构已处理产品申请", "granted": "已开通", "revoked": "已收回", "complaint_waits": "申诉待答复", "complaint_late": "申诉答复已逾期", "complaint_moved": "申诉有新进展", "complaint_ended": "申诉已办结",
 	"payments_stopped": "被拦截的交易异常增多", "listings_doubted": "一批新增名单记录可能有误", "import_hits_payees": "本机构导入的名单中有大量近期收款方", "exceptions_unneeded": "本机构的部分例外已无必要",
-	"rules_changed": "规则已变更", "rules_braked": "新规则已退回上一版", "members_braked": "新规则集误拦正常交易", "rule_refuses_good_customers": "规则拦截的多为正常客户", "payments_passed": "已放行交易的收款方现被列入名单", "payments_can_go_on": "被规则拦截的交易现可继续",
+	"rules_changed": "规则已变更", "rules_braked": "新规则已退回上一版", "members_braked": "新规则集误拦正常交易", "rule_refuses_good_customers": "规则拦截的多为正常客户", "payments_passed": "已通过交易的收款方现被列入名单", "payments_can_go_on": "被规则拦截的交易现可继续",
 	"purposes_changed": "本机构的数据用途已变更", "auditor_key_new": "审计机构启用了新的加密密钥", "partner_suspended": "合作机构已被暂停", "partner_exited": "合作机构已退出网络", "partner_resumed": "合作机构已恢复",
 	"new": "新事项", "taken": "处理中", "done": "已处理", "confirmed": "属实", "wrong": "不属实",
 }

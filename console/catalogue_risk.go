@@ -264,7 +264,7 @@ var riskInChinese = map[string]string{
 	"Reason":                        "理由说明",
 	"listing %s":                    "名单记录 %s",
 	"Payments: %d":                  "涉及交易 %d 笔",
-	"passed":                        "已放行金额",
+	"passed":                        "已通过金额",
 	"Show the whole listing":        "查看名单记录全文",
 	"Payment":                       "交易",
 	"Checked":                       "查询时间",

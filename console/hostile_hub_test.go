@@ -228,7 +228,7 @@ func TestLongAdmissionListHasPages(t *testing.T) {
 		n.institutions = append(n.institutions, &apiv1.Institution{Reporter: id.String(), Role: "member", Stage: "live", Reported: 9, Precision: 987, AdmittedAtMs: time.Now().UnixMilli()})
 	}
 	p := openConsole(t, n, "institutions")
-	wantTexts(t, p.read(200, "institutions"), "Page 1 of 3", "98.7%", "Next page")
+	wantTexts(t, p.read(200, "institutions"), "Page 1 of 3", "Weight of its reports", "Reports 9 · Lifted as an error 0", "98.7%", "Next page")
 	wantTexts(t, p.read(200, "institutions?stage=live&page=3"), "Page 3 of 3")
 	wantTexts(t, p.read(400, "institutions?page=4"), "page: there are pages 1 to 3")
 	if rows := strings.Count(p.read(200, "institutions.csv"), "98.7%"); rows != 120 {

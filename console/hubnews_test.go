@@ -48,12 +48,12 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	wantNews("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")
-	wantNews("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>; ", "the rules changed")
+	wantNews("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
 
 	setStatus("voter")
 	n.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
-	wantNews("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", "; ", "the rules changed 1 time",
+	wantNews("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
 		"What has happened", "was taken back")
 }
 

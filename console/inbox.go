@@ -62,6 +62,7 @@ type inboxView struct {
 	Fault       *fault
 	Again       url.Values // form to send again if a colleague was faster
 	EntryToTake string     // id of the entry to take, if the person's name is unknown
+	TakeForm    url.Values // form to send again with the name
 	Person      string     // name of the person
 	Named       url.Values // the form with customers, if it has unreadable lines
 }
@@ -74,6 +75,7 @@ type inboxEntry struct {
 	Due                     string // when to answer a hold request, or when the hold ends
 	Ended                   string // how the complaint, request, hold or warning ended
 	TellsOthers             bool   // other institutions learn what this one has done
+	CanTakeOver             bool   // a colleague has taken the entry
 	Waits                   bool   // only an answer to the partner settles the entry
 	Words                   []string
 	Undo                    string // the command that takes back the institution's listings
@@ -136,7 +138,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.labelOf(partnerEntryTitles, e.What), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: linkOf(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e)}
+		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: linkOf(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e)}
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
@@ -145,10 +147,19 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 		case e.Outcome != "":
 			row.Ended = v.labelOf(stateTexts, e.Outcome)
 		}
+		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.Person)
 		row.Words, row.Undo = v.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
 		page.Entries = append(page.Entries, row)
 	}
 	return v.show(status, "inbox.html", "Inbox", address("inbox", v.URL.Query()), page)
+}
+
+// entryTitle returns the title of an entry in the inbox.
+func (l locale) entryTitle(e *apiv1.InboxEntry) string {
+	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {
+		return l.labelOf(partnerEntryTitles, e.What)
+	}
+	return l.describeEntry(e)
 }
 
 // linkOf returns the page on which a person deals with the entry. It is empty if there is none.
@@ -199,7 +210,10 @@ func (c *Console) handleEntry(v *visit) error {
 		Result: v.PostForm.Get("result"), Anyway: v.PostForm.Get("anyway") != ""}
 	if in.State == "taken" {
 		if in.By = c.personName(in.By); in.By == "" {
-			return c.showInbox(v, http.StatusBadRequest, &inboxView{Fault: v.faultOf(errNoPersonName), EntryToTake: in.Id})
+			return c.showInbox(v, http.StatusOK, &inboxView{EntryToTake: in.Id, TakeForm: v.PostForm})
+		}
+		if v.PostForm.Has("from") && c.isStillTakenBy(v.Context(), in.Id, v.PostForm.Get("from")) {
+			in.Anyway = true
 		}
 	}
 	did := risk.Advice(0)

@@ -53,6 +53,9 @@ func (v *visit) chooseEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 	if k := entryKindOf(what); what != "" && k.topic != otherTopic {
 		page.ChosenKind = v.withCount(k.several, len(chosen))
 	}
+	if what == "payments_passed" && len(chosen) > 0 { // one payee can have several entries
+		page.ChosenKind = v.passedPaymentsText(chosen)
+	}
 	return choices, chosen
 }
 

@@ -192,7 +192,7 @@ func (c *Console) institutionsSheet(v *visit) error {
 		return err
 	}
 	chosen := v.URL.Query().Get("stage")
-	sheet := [][]string{{v.translate("Institution"), v.translate("Reporting id"), v.translate("Institution's role"), v.translate("Stage"), v.translate("Missing for the next stage"), v.translate("Reports"), v.translate("Lifted as an error"), v.translate("Accurate")}}
+	sheet := [][]string{{v.translate("Institution"), v.translate("Reporting id"), v.translate("Institution's role"), v.translate("Stage"), v.translate("Missing for the next stage"), v.translate("Reports"), v.translate("Lifted as an error"), v.translate("Weight of its reports")}}
 	for _, r := range rows {
 		if chosen == "" || r.Stage == chosen {
 			sheet = append(sheet, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Missing, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Correct})

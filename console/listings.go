@@ -45,7 +45,7 @@ type listingsView struct {
 	Other        string // name of the institution that has reported the listings, if it is not the person's own
 	OtherID      string // its reporting id
 
-	IsNewestFirst bool   // the listings of the other institution are in the order of their reports
+	IsNewestFirst bool   // the listings are in the order of their reports
 	Older         string // address of the next page with older reports
 }
 
@@ -96,7 +96,7 @@ func listingSubject(l *apiv1.Listing) string {
 var currentStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
 
 func (v *visit) listingViews(current string) (links []viewLink) {
-	for _, view := range []struct{ name, title string }{{"ending", v.translate("Ending within 7 days")}, {"review", v.translate("Review due")}, {"suspended", v.translate("Suspended")}, {"all", v.translate("All current listings")}} {
+	for _, view := range []struct{ name, title string }{{"ending", v.translate("Ending within 7 days")}, {"newest", v.either("Newest reports", "最新报送")}, {"review", v.translate("Review due")}, {"suspended", v.translate("Suspended")}, {"all", v.translate("All current listings")}} {
 		query := url.Values{"view": {view.name}}
 		if other := v.URL.Query().Get("reporter"); other != "" {
 			query.Set("reporter", other)
@@ -120,10 +120,10 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 		request.States = []string{risk.ReviewDue.String()}
 	case "suspended":
 		request.States = []string{risk.Suspended.String()}
-	case "all":
+	case "all", "newest":
 		request.States = currentStates
 	default:
-		return request, form, newPageError("没有这种筛选方式，请在页面上选择", "view: must be ending, review, suspended or all")
+		return request, form, newPageError("没有这种筛选方式，请在页面上选择", "view: must be ending, newest, review, suspended or all")
 	}
 	if text := query.Get("code"); text != "" {
 		code, err := strconv.ParseUint(text, 10, 16)
@@ -181,8 +181,8 @@ func (c *Console) listingsPage(v *visit) error {
 	request, form, err := c.listingFilter(v)
 	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: subjectRow{Kind: risk.KindPhone.String()}}
 	if err == nil {
-		if page.Other = c.otherReporter(v, request); page.Other != "" {
-			return c.listingsOfOther(v, request, page)
+		if page.Other = c.otherReporter(v, request); page.Other != "" || page.View == "newest" {
+			return c.newestListings(v, request, page)
 		}
 		request.Limit = pageRows
 		var list []*apiv1.Listing

@@ -22,10 +22,12 @@ const (
 
 // networkView is the page that shows whether the nodes are reliable.
 type networkView struct {
-	Notices []string // reasons to doubt the answers of some nodes
-	Hub     []string // problems that the hub has to solve
-	Nodes   []nodeView
-	Ends    []expiry // certificates and keys, the next to end first
+	Notices  []string // reasons to doubt the answers of some nodes
+	Hub      []string // problems that the hub has to solve
+	Nodes    []nodeView
+	Silences []string // ended periods in which nodes did not answer
+	RulesOff []string // rules that the hub has turned off
+	Ends     []expiry // certificates and keys, the next to end first
 }
 
 type nodeView struct {
@@ -78,6 +80,7 @@ func (c *Console) networkPage(v *visit) error {
 	c.silences.record(status.Rows, time.Now())
 	page := &networkView{Nodes: newNodeViews(status.Rows, time.Now())}
 	c.silences.addTo(page.Nodes)
+	page.Silences, page.RulesOff = c.silences.describeEnded(v.locale, page.Nodes), v.describeRulesOff(page.Nodes)
 	if page.Ends, err = c.findExpiries(v, page.Nodes); err != nil {
 		return err
 	}
@@ -118,7 +121,9 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 		notices = append(notices, l.translate("The certificate of %s (%s) ends at %s. Have it renewed before that.", n.Name, n.Institution, formatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
-		notices = append(notices, l.translate("%s (%s): %s", n.Name, n.Institution, l.alarmText(alarm)))
+		if !ruleOffAlarm.MatchString(alarm) {
+			notices = append(notices, l.translate("%s (%s): %s", n.Name, n.Institution, l.alarmText(alarm)))
+		}
 	}
 	return notices
 }

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
 )
 
 func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
@@ -51,4 +52,23 @@ func TestSilentNodeKeepsItsLastValues(t *testing.T) {
 	wantInOrder(t, p.read(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)")
 	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
 	wantInOrder(t, p.read(200, "network"), "n2 (acme) does not answer, since ", "values of its last answer", "abcd", "Certificate of n2 (acme)")
+	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}
+	wantInOrder(t, p.read(200, "network"), "All nodes answer", "Nodes that did not answer earlier", "n2 (acme) did not answer from ", " to ")
+}
+
+func TestRuleThatIsOffIsNoProblemOfNodes(t *testing.T) {
+	until := time.Now().Add(time.Hour)
+	alarms := []string{"the hub has turned rule large off until " + apiv1.Moment(until.UnixMilli()) + ": checks ignore it. To turn it on earlier, run `risknet rules off large --end`"}
+	n := withRole(t, &fakeNode{}, "hub")
+	n.sets, n.institution = &apiv1.RuleSetsResponse{}, &apiv1.Institution{Stage: "live"}
+	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Role: "leader", Alarms: alarms}, {Name: "n2", Role: "voter", Alarms: alarms}}}
+	c := startConsole(t, n)
+	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
+	p := openLink(t, c, "today")
+	for _, page := range []string{p.readWhole("today"), p.read(200, "network")} {
+		wantTexts(t, page, "All nodes answer", until.Format("15:04")+`. <a href="`)
+		if strings.Count(page, "The hub has turned rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
+			t.Errorf("the page does not name the rule once, or has a command: %s", page)
+		}
+	}
 }

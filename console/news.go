@@ -26,6 +26,8 @@ func (l locale) newNewsLine(usual, unusual string, unusualParts, usualParts []ne
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
 		switch p.Before = l.either(", ", "，"); {
+		case i == len(unusualParts) && line.Odd:
+			p.Before = l.either(". Other news: ", "。其他情况：")
 		case i == len(unusualParts):
 			p.Before = l.either("; ", "；")
 		case i == 0:

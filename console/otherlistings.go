@@ -8,10 +8,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// listingsOfOther shows what another institution has reported, the newest report first. Listings are
+// newestListings shows the listings of an institution, the newest report first. Listings are
 // not stored in this order, so the page has to find all of them first. If that takes longer than
 // briefWait, the page shows them in the order in which they are stored, and says so.
-func (c *Console) listingsOfOther(v *visit, request *apiv1.FindListingsRequest, page *listingsView) error {
+func (c *Console) newestListings(v *visit, request *apiv1.FindListingsRequest, page *listingsView) error {
 	query := v.URL.Query()
 	page.OtherID = request.Reporter
 	var list []*apiv1.Listing

@@ -139,7 +139,11 @@ func (d *auditDesk) pastPage(v *visit) error {
 	if at, _, err := client.ParseLocalTime(moment[1].Value); err == nil && moment[1].Value != "" {
 		moment[1].Value = time.UnixMilli(at).Format(inputTime)
 	}
-	return v.showPast(http.StatusOK, emptyForm(), moment, pastTexts{}, nil, nil)
+	form := emptyForm()
+	if subject := d.subjectInAddress(v.URL.Query()); subject != nil {
+		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
+	}
+	return v.showPast(http.StatusOK, form, moment, pastTexts{}, nil, nil)
 }
 
 // askPast starts to rebuild an earlier state, and redirects to the page of the answer.

@@ -1,14 +1,13 @@
 package console
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
-
-var errNoPersonName = newPageError("请填写你的姓名，以便同事知道该事项由谁处理", "by: is missing; enter your name, so that colleagues see who has the entry")
 
 // PersonIs sets the name of the person who uses the console. Colleagues with the same inbox see it.
 func (c *Console) PersonIs(name string) {
@@ -25,6 +24,18 @@ func (c *Console) personName(entered string) string {
 		return *name
 	}
 	return ""
+}
+
+// isTakenBy reports whether the person with this name has taken the entry.
+func isTakenBy(e *apiv1.InboxEntry, name string) bool {
+	return e.State == "taken" && name != "" && strings.EqualFold(e.By, name)
+}
+
+// isStillTakenBy reports whether an entry is still with the colleague whom the page has named. If
+// another colleague has taken or settled it since, the person has to confirm the takeover.
+func (c *Console) isStillTakenBy(ctx context.Context, id, colleague string) bool {
+	entries, err := c.inboxEntries(ctx, false)
+	return err == nil && slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool { return e.Id == id && e.State == "taken" && e.By == colleague })
 }
 
 // namePerson changes the name that colleagues see.

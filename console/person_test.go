@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +13,11 @@ func TestTakingEntryNeedsName(t *testing.T) {
 	n := &fakeNode{}
 	n.inbox = []*apiv1.InboxEntry{{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7"}}
 	p := openConsole(t, n, "inbox")
-	wantTexts(t, p.send(400, "inbox/subject-1", "state", "taken"), "“Your name” is missing; enter your name", `name="by"`, "/inbox/subject-1")
+	question := p.send(200, "inbox/subject-1", "state", "taken", "from", "Li Wei", "stay", "yes")
+	wantInOrder(t, question, "/inbox/subject-1", `name="from" value="Li Wei"`, `name="stay" value="yes"`, "What is your name?", `name="by"`)
+	if strings.Contains(question, `role="alert"`) {
+		t.Error("the question about the name is shown as an error")
+	}
 	if len(n.handledEntries) != 0 {
 		t.Fatalf("the node was told %v", n.handledEntries)
 	}

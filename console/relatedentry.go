@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
@@ -39,6 +38,6 @@ func (c *Console) findRelatedEntry(v *visit, page string) *relatedEntry {
 	}
 	sortByDeadline(entries, v.now())
 	entry := &relatedEntry{InboxEntry: entries[0], Text: v.describeEntry(entries[0]), Person: c.personName("")}
-	entry.Mine = entry.State == "taken" && strings.EqualFold(entry.By, entry.Person)
+	entry.Mine = isTakenBy(entry.InboxEntry, entry.Person)
 	return entry
 }

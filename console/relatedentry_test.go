@@ -35,3 +35,24 @@ func TestInboxIsSortedByDeadline(t *testing.T) {
 	}
 	wantTexts(t, p.read(200, "inbox?all=no&what=notices"), "/complaints/5b")
 }
+
+// One press takes an entry over, but only from the colleague whom the page has named.
+func TestEntryOfColleagueCanBeTakenOver(t *testing.T) {
+	n := acquirerNode()
+	n.colleague = "Li Wei"
+	n.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
+	p := openConsole(t, n, "")
+	for _, page := range []string{"holds/" + holdID, "inbox?all=no"} {
+		wantInOrder(t, p.read(200, page), `name="from" value="Li Wei"`, "Take it over")
+	}
+	wantTexts(t, p.send(409, "inbox/e1", "state", "taken", "by", "Chen Jie", "from", "Wang"), "Do it anyway")
+	p.send(409, "inbox/e1", "state", "done", "from", "Li Wei")
+	p.send(200, "inbox/e1", "state", "taken", "from", "Li Wei")
+	if len(n.handledEntries) != 1 || n.handledEntries[0].By != "Chen Jie" {
+		t.Errorf("the node was told %v", n.handledEntries)
+	}
+	n.inbox[0].By = "Chen Jie"
+	if strings.Contains(p.read(200, "inbox?all=no"), "Take it over") {
+		t.Error("a person can take over the own entry")
+	}
+}

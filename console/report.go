@@ -92,6 +92,10 @@ func (v *visit) showReportForm(values url.Values, file *upload, again string, er
 			}
 		}
 	}
+	isAboutPerson := !values.Has("kind") || slices.Contains(personKinds, values.Get("kind")) // the form begins with a phone
+	for i := range page.Usual {
+		page.Usual[i].isAboutPerson = isAboutPerson
+	}
 	status := http.StatusOK
 	if err != nil {
 		status = statusOf(err)

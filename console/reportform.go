@@ -94,6 +94,9 @@ type optionGroup struct {
 // deceivingTypes are the risk types for merchants that deceive their customers.
 var deceivingTypes = []string{"9", "12", "13", "15"}
 
+// personKinds are the kinds of identifiers that mostly belong to persons.
+var personKinds = []string{risk.KindPhone.String(), risk.KindCard.String(), risk.KindPerson.String()}
+
 // Groups returns the choices of a field in groups. Only the field for the risk type has several
 // groups, because it has about seventy choices.
 func (f field) Groups() (groups []optionGroup) {
@@ -112,6 +115,9 @@ func (f field) Groups() (groups []optionGroup) {
 			index = 3
 		}
 		all[index].Options = append(all[index].Options, o)
+	}
+	if f.isAboutPerson {
+		all = []optionGroup{all[0], all[3], all[1], all[2]}
 	}
 	return slices.DeleteFunc(all, func(g optionGroup) bool { return len(g.Options) == 0 })
 }

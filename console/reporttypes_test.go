@@ -42,3 +42,9 @@ func TestEachRiskTypeCanBeChosenAndNoVictimIsGround(t *testing.T) {
 		t.Error("a hold can be asked for with the type of a victim")
 	}
 }
+
+func TestRiskTypesOfPersonsComeFirstForPhone(t *testing.T) {
+	p := openConsole(t, &fakeNode{}, "")
+	wantInOrder(t, p.read(200, "report"), `label="Persons"`, `label="Other risks of merchants"`)
+	wantInOrder(t, p.sendReport(400, "", "", "kind", "domain"), `label="Other risks of merchants"`, `label="Persons"`)
+}

@@ -127,6 +127,16 @@ func TestSearchForOwnListingsCanBeContinued(t *testing.T) {
 	wantTexts(t, browser.read(400, "listings?code=x"), "“Risk type” must be the number")
 }
 
+func TestOwnListingsCanBeReadNewestFirst(t *testing.T) {
+	older, newer := currentListing(), currentListing()
+	newer.Id, newer.ReportedAtMs = "52.0", older.ReportedAtMs+1
+	node := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
+	node.profile.Reporter = "0b"
+	browser := openConsole(t, node, "")
+	wantTexts(t, browser.read(200, "listings"), `view=newest">Newest reports`)
+	wantInOrder(t, browser.read(200, "listings?view=newest"), ">52.0<", ">41.7<")
+}
+
 func TestTheHubReadsTheReportsOfAnInstitution(t *testing.T) {
 	older, newer := currentListing(), currentListing()
 	newer.Id, newer.ReportedAtMs = "52.0", older.ReportedAtMs+1

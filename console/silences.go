@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -17,8 +18,8 @@ const statusInterval = 30 * time.Second
 // silence is a period in which a node did not answer.
 type silence struct {
 	from, last   int64 // first and last time without an answer, in Unix ms
-	ended        bool
-	beganEarlier bool // it began before this console first asked the node
+	until        int64 // time of the first answer afterwards; 0 while it lasts
+	beganEarlier bool  // it began before this console first asked the node
 }
 
 // silences remembers the last silence and the last answer of each node, by the name of the node. It
@@ -40,11 +41,12 @@ func (s *silences) record(rows []*apiv1.StatusRow, now time.Time) {
 		switch {
 		case row.Role != "down":
 			s.answers[row.Name] = row
-			if period.ended = true; known {
+			if known && period.until == 0 {
+				period.until = now.UnixMilli()
 				s.periods[row.Name] = period
 			}
 			continue
-		case !known || period.ended:
+		case !known || period.until != 0:
 			period = silence{from: now.UnixMilli(), beganEarlier: s.answers[row.Name] == nil}
 		}
 		period.last = now.UnixMilli()
@@ -96,6 +98,36 @@ func (l locale) silentText(n *nodeView) string {
 		return l.either("since "+l.short(n.SilentMS)+" or earlier", "自 "+l.short(n.SilentMS)+" 或更早")
 	}
 	return l.either("since ", "自 ") + l.short(n.SilentMS)
+}
+
+// describeEnded returns a sentence about the last silence of each node that answers again.
+func (s *silences) describeEnded(l locale, nodes []nodeView) (sentences []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, n := range nodes {
+		period := s.periods[n.Name]
+		if period.until == 0 {
+			continue
+		}
+		format := l.either("%s (%s) did not answer from %s to %s: %s.", "%s（%s）自 %s 至 %s 无应答，持续%s。")
+		if period.beganEarlier {
+			format = l.either("%s (%s) did not answer from %s or earlier to %s: %s since the start of this console.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
+		}
+		duration := time.Duration(period.until-period.from) * time.Millisecond
+		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.short(period.from), l.short(period.until), l.roughDuration(duration)))
+	}
+	return sentences
+}
+
+// roughDuration returns a duration in whole minutes or hours.
+func (l locale) roughDuration(d time.Duration) string {
+	switch {
+	case d < time.Minute:
+		return l.either("less than a minute", "不到 1 分钟")
+	case d < 2*time.Hour:
+		return l.withCount(phrase{"about %d minutes", "约 %d 分钟"}, int(d.Round(time.Minute).Minutes()))
+	}
+	return l.withCount(phrase{"about %d hours", "约 %d 小时"}, int(d.Round(time.Hour).Hours()))
 }
 
 // watchNodes asks all nodes regularly until the context ends.

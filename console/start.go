@@ -115,8 +115,9 @@ func (c *Console) startPage(v *visit) error {
 	page.Figures = append(page.Figures, v.passedFigure(entries))
 	if !page.Loading && stopped.fault == nil {
 		total := day.sum(displayedHours, 0)
-		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny)...); isIncomplete(stopped.payments, total.Stopped()) {
-			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计。"), explain.Many(stopped.payments), explain.Many(total.Stopped()))
+		whyMissing := v.whyAnswersAreMissing(stopped)
+		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny, whyMissing)...); isIncomplete(stopped.payments, total.Stopped()) {
+			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.Many(stopped.payments), explain.Many(total.Stopped()), whyMissing)
 		}
 	}
 	v.addStopped(page, stopped, now)
@@ -177,9 +178,9 @@ func (v *visit) passedFigure(entries []*apiv1.InboxEntry) stat {
 		}
 	}
 	payees := v.countPayees(passedEntries)
-	figure := stat{Label: v.either("Passed, listed afterwards", "放行后列入名单"), Number: explain.Many(payments), Note: v.either("nothing is open", "无未处理事项")}
+	figure := stat{Label: v.either("Passed, listed afterwards", "通过后列入名单"), Number: explain.Many(payments), Note: v.either("nothing is open", "无未处理事项")}
 	if payees > 0 {
-		figure.Note, figure.Link = v.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), v.link(address("inbox", url.Values{"what": {"payments_passed"}}))
+		figure.Note, figure.Link = v.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), v.link("alerts")
 	}
 	return figure
 }

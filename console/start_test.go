@@ -120,3 +120,12 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 		t.Error("the menu counts news as tasks")
 	}
 }
+
+func TestStartPageSaysWhyAnswersAreMissing(t *testing.T) {
+	n := busyNode(time.Now())
+	n.pastDecisions.Decisions = n.pastDecisions.Decisions[:10]
+	wantInOrder(t, openConsole(t, n, "inbox").readWhole("inbox"), "of 10 of the 74 refused payments, because the answers of the others are not kept", "Counted from the answers of 10 of", "because the answers")
+	demo := startConsole(t, n)
+	demo.MarkPractice()
+	wantTexts(t, openLink(t, demo, "inbox").readWhole("inbox"), "because the demo has made up only the number")
+}

@@ -237,12 +237,23 @@ func sumWithoutAmounts(payments int) string {
 // counted. The counts are a little newer than the answers, so a small difference means nothing.
 func isIncomplete(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
+// whyAnswersAreMissing returns the reason why fewer answers were read than payments were counted.
+func (v *visit) whyAnswersAreMissing(s *stoppedDay) string {
+	switch {
+	case !s.isComplete:
+		return v.either("this page reads only the newest answers", "本页仅读取最近的应答")
+	case v.console.practice:
+		return v.either("the demo has made up only the number of the others", "其余交易在演示中仅虚构了笔数")
+	}
+	return v.either("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
+}
+
 // figures returns the numbers on the start page that come from single answers. Refusals is the
 // number of refused payments that the node has counted.
-func (s *stoppedDay) figures(l locale, refusals uint64) []stat {
+func (s *stoppedDay) figures(l locale, refusals uint64, whyMissing string) []stat {
 	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refused)}
 	if isIncomplete(s.refused, refusals) {
-		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计"), explain.Many(s.refused), explain.Many(refusals))
+		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(refusals), whyMissing)
 	}
 	refused := stat{Label: l.either("Amount refused", "拒绝金额"), Number: sumWithoutAmounts(s.refused)}
 	if sums := l.amounts(s.amounts); len(sums) > 0 {

@@ -27,6 +27,7 @@ type subjectPageView struct {
 	Rows   []subjectListing
 	// ShowsLetters is set if the page shows letters in place of the names of reporters.
 	ShowsLetters bool
+	HasPast      bool // the person is an auditor, who can ask for past answers
 	HasPayments  bool // the person's institution has payments
 	// IsLoading is set while the stopped payments are still being read, so the page has to be
 	// loaded again.
@@ -75,7 +76,7 @@ func (d *searchDesk) subjectPage(v *visit) error {
 		}
 		title = article + title
 	}
-	page := &subjectPageView{Kind: title, Number: d.identifiers.identifierOf(s), HasPayments: d.hasPayments(), Subject: subjectText(s)}
+	page := &subjectPageView{Kind: title, Number: d.identifiers.identifierOf(s), HasPayments: d.hasPayments(), HasPast: d.role == roleAuditor, Subject: subjectText(s)}
 	if page.Number != "" {
 		page.Kind = v.kindTitle(s.Kind)
 	}

@@ -49,6 +49,7 @@ type todayView struct {
 	Undone         []eventRow // imports that were taken back
 	Timeline       []timelineEvent
 	Nodes          []string // problems of nodes
+	RulesOff       []string // rules that the hub has turned off
 	NodesAt        int64    // time of their status; 0 while it is not known
 	nodes          []nodeView
 	reading        bool // closed days or nodes are still being read
@@ -152,6 +153,7 @@ func (c *Console) readToday(v *visit, rows int, wait time.Duration) (*todayView,
 	page.NodesAt = at
 	page.nodes = newNodeViews(status.GetRows(), v.now())
 	c.silences.addTo(page.nodes)
+	page.RulesOff = v.describeRulesOff(page.nodes)
 	for _, n := range page.nodes {
 		page.Nodes = append(page.Nodes, v.nodeNotices(&n)...)
 		if n.Lag > maxLag {

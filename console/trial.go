@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
 )
 
 // trialSeconds is the time that nodes may spend on a trial, or on counting hits for the hub, in
@@ -188,11 +189,12 @@ func (l locale) tallySheet(rows []tallyRow) [][]string {
 
 // hitsView shows how many payments of the members matched each rule.
 type hitsView struct {
-	Number string
-	Reach  string
-	Gaps   []string
-	Few    string
-	Rows   []tallyRow
+	Number       string
+	Reach        string
+	Gaps         []string
+	Few          string
+	LacksMembers bool // some members or nodes have not answered
+	Rows         []tallyRow
 	// Refusals describes how payments ended that members have refused, for each reason.
 	Refusals []string
 }
@@ -211,21 +213,19 @@ func (c *Console) askHits(v *visit) error {
 
 func (v *visit) newHitsView(r *apiv1.HitsResult) *hitsView {
 	view := &hitsView{Number: v.PathValue("number"), Reach: v.format(explain.Reach(r.Reach)), Gaps: v.formatAll(explain.Gaps(r.Reach))}
+	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	few := uint32(0)
 	for _, rule := range r.Rules {
-		for _, part := range []struct {
-			what string
-			*apiv1.Tally
-		}{{v.translate("in force"), rule.Live}, {v.translate("in shadow mode, without effect"), rule.Shadow}} {
-			if part.what != v.translate("in force") && part.GetAll().GetPayments()+uint64(part.GetAll().GetFew()) == 0 {
-				continue
-			}
-			row := v.newTallyRow(part.what, rule.Rule, part.Tally)
-			if part.Tally == rule.Live {
-				row.Also = v.adviceCounts(rule.ByAdvice)
-			}
-			few += part.GetAll().GetFew()
-			view.Rows = append(view.Rows, row)
+		// Members report zero as "few", so "few" does not show that a rule has run in the other mode.
+		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
+		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
+			row := v.newTallyRow(v.translate("in force"), rule.Rule, rule.Live)
+			row.Also = v.adviceCounts(rule.ByAdvice)
+			view.Rows, few = append(view.Rows, row), few+rule.Live.GetAll().GetFew()
+		}
+		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
+			row := v.newTallyRow(v.translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
+			view.Rows, few = append(view.Rows, row), few+rule.Shadow.GetAll().GetFew()
 		}
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })

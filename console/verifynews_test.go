@@ -25,15 +25,18 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	wantInOrder(t, p.read(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
+	if strings.Contains(p.read(200, "verify"), "Verify all again") {
+		t.Error("the page offers to repeat a verification before the first one")
+	}
 
 	p.send(200, "verify")
-	wantInOrder(t, p.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time")
+	wantInOrder(t, p.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
 
 	refused := entry(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
 	ledger.lines = append([]*audit.Line{entry(3, "listings", time.Minute), refused}, ledger.lines...)
 	wantInOrder(t, p.read(200, "verify"), "Waiting for you", "Verify 2 new entries of the ledger", "last verification: just now", "no deadline",
-		"The ledger was not as usual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>; ", "the rules changed 1 time</a>, ", "other entries: 1")
+		"The ledger was not as usual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
 	wantInOrder(t, p.read(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
 }
 
@@ -87,4 +90,10 @@ func TestLedgerSearchFindsAllCommandsOfGroup(t *testing.T) {
 	rows("ledger?kind=others", "0", "5")
 	wantTexts(t, p.read(200, "ledger?kind=rules"), `<option value="rules" selected>All: Rules</option>`)
 	wantTexts(t, p.read(200, "ledger?kind=rules&lang=zh-CN"), "全部规则")
+}
+
+func TestPageOfSubjectLeadsAuditorToPastAnswers(t *testing.T) {
+	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	wantTexts(t, p.read(200, "about?subject="+someSubject), "/then?subject="+someSubject)
+	wantTexts(t, p.read(200, "then?subject="+someSubject), `value="phone" selected`)
 }

@@ -158,7 +158,7 @@ func (v *visit) groupedEntriesRow(list []*apiv1.InboxEntry, hasMore bool, now ti
 	l, row, n := v.locale, v.newWaitingRow(list[0], now), len(list)
 	row.Text, row.Do = l.withCount(entryKindOf(list[0].What).several, n), l.either("All", "全部")
 	if list[0].What == "payments_passed" {
-		row.Text = v.passedPaymentsText(list)
+		row.Text, row.Link = v.passedPaymentsText(list), v.link("alerts")
 	}
 	if hasMore {
 		row.Text = l.either("Others: ", "其他：") + row.Text

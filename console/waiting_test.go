@@ -1,6 +1,8 @@
 package console_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,7 +23,24 @@ func TestAllowedHoldsComeFirstAndPayeesCountOnce(t *testing.T) {
 		n.alerts = append(n.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: n.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
 	p := openConsole(t, n, "inbox")
-	wantInOrder(t, p.readWhole("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", "2 payees, to be looked at")
+	wantInOrder(t, p.readWhole("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
+	wantTexts(t, p.read(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
 	n.inbox = n.inbox[:2]
 	wantInOrder(t, p.readWhole("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
+}
+
+func TestAlertsNameOrdersAndLeadToPayee(t *testing.T) {
+	n := &fakeNode{}
+	for i := range uint64(11) {
+		n.alerts = append(n.alerts, alert(i+1, fmt.Sprint("T-", i), "listed", ""))
+	}
+	n.alerts[10].TransactionId, n.alerts[10].AdviceThen = "", "step_up"
+	p := openConsole(t, n, "")
+	wantInOrder(t, p.read(200, "alerts"), "even if its payer had to be verified", "without an order number", ">T-9<", ">T-1<", "All of its payments", "about?subject="+someSubject)
+	for _, address := range []string{"alerts?lang=zh-CN", "alerts/41.7"} {
+		page := p.read(200, address)
+		if wantTexts(t, page, "无订单号", "已通过金额"); strings.Contains(page, "已放行") {
+			t.Errorf("%s calls a payment allowed whose payer had to be verified", address)
+		}
+	}
 }
