@@ -111,13 +111,13 @@ func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 // DescribeLeaf describes a decoded leaf for people.
 func DescribeLeaf(index uint64, leaf *risk.Leaf, command *risk.Command) *Line {
 	l := &Line{Leaf: index, At: time.UnixMilli(leaf.At), Command: risk.CommandID(leaf.Header), Kind: command.Params.Kind().String(),
-		Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: leaf.Outcomes}
+		Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: risk.AllOutcomes(command.Params, leaf.Outcomes)}
 	l.Said, l.Why = describeSubject(command.Params)
 	l.About = l.Said.String()
 	if leaf.Refusal != risk.Accepted {
 		l.Refusal = leaf.Refusal.String()
 	}
-	for _, o := range leaf.Outcomes {
+	for _, o := range l.Results {
 		status := o.Status
 		if status == risk.Erased && l.Kind != risk.KindErase.String() {
 			status = risk.Lifted // the command asked to lift the listing

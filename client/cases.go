@@ -113,7 +113,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	case run.To == nil:
 		return run.countDryRun(report, subjects...)
 	default:
-		run.enqueueCase(row, parts)
+		return run.enqueueCase(row, parts)
 	}
 	return nil
 }
@@ -162,24 +162,21 @@ func (run *importRun) recordCase(report *Report, parts []casePart) (isRepeated b
 	return isRepeated
 }
 
-// enqueueCase adds a case to the next command. If commands about one of its listings are in flight, it first waits for
-// them.
-func (run *importRun) enqueueCase(row Row, parts []casePart) {
-	bytes := 0
+// enqueueCase adds a case to the next command.
+func (run *importRun) enqueueCase(row Row, parts []casePart) error {
+	if !run.next.hasSpaceFor(parts) {
+		if err := run.submitNext(false); err != nil {
+			return err
+		}
+	}
 	for i := range parts {
-		run.waitForListing(parts[i].key)
 		run.recordMove(parts[i].subject, parts[i].token, &parts[i].item)
-		bytes += len(parts[i].body.Data) + 24
-	}
-	if len(run.next.items)+len(parts) > risk.MaxItems || run.next.bytes+bytes > batchBytes {
-		run.sendNext()
-	}
-	for i := range parts {
 		run.next.add(row, parts[i].key, parts[i].item, parts[i].body)
 	}
 	if len(run.next.items) == risk.MaxItems {
-		run.sendNext()
+		return run.submitNext(false)
 	}
+	return nil
 }
 
 // outcomesByRecord returns one outcome (the network's result) for each record of a command. The outcomes of a case

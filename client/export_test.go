@@ -57,3 +57,10 @@ func PlanOf(r UndoRange, parts ...*apiv1.ListChangesResponse) (*UndoPlan, error)
 	}
 	return found.makePlan(), nil
 }
+
+// LimitWaitingItems sets the number of identifiers after which an import sends its waiting records.
+func LimitWaitingItems(t *testing.T, items int) {
+	before := maxWaitingItems
+	maxWaitingItems = items
+	t.Cleanup(func() { maxWaitingItems = before })
+}

@@ -46,9 +46,9 @@ type Importer struct {
 	// HasRead, if set, is called when the import stops reading the list, also after an interruption. Commands may still
 	// be in flight.
 	HasRead func()
-	// Stage, if set, is called when another phase begins that may take long: "compare" (with the current listings) or
-	// "lift". Total is the number of listings, or zero if that is not known. The returned function is called now and
-	// then with the number of listings done.
+	// Stage, if set, is called when another phase begins that may take long: "extend", "compare" (with the current
+	// listings) or "lift". Total is the number of listings, or zero if that is not known. The returned function is
+	// called now and then with the number of listings done.
 	Stage func(name string, total int) (done func(count int))
 
 	// Standing exports the current listings. Run lifts the ones that the reporter made from this source and that the
@@ -57,6 +57,10 @@ type Importer struct {
 	// Past exports earlier listings. If a list has not changed for longer than its listings live, Run then does not
 	// renew listings that have ended. Nil makes them again.
 	Past Exporter
+	// Comparer finds the records of a long list that have not changed. Run then extends their listings with short
+	// commands, and keeps the records in a temporary file meanwhile. The network must have the protocol of
+	// [risk.KindExtend], and To must not draft commands. Nil sends every record as a report.
+	Comparer ReportComparer
 	// Reporter is the institution that reports. Standing and Past are searched for its listings only.
 	Reporter risk.ID
 	// Sync also lifts the listings that the source no longer names. If the source names less than half of the current
@@ -144,7 +148,7 @@ type ImportResult struct {
 	Zone string
 	// Size is the size that the ledger must have for every outcome to be visible.
 	Size uint64
-	// From is the first leaf of the import. The last one is before Size. See [UndoCommand].
+	// From is the first leaf that an undo of the import needs. The last one is before Size. See [UndoCommand].
 	From uint64
 	// CanUndo is set if the import has made, changed or lifted a listing. An extension cannot be undone.
 	CanUndo bool
@@ -180,6 +184,7 @@ type importRun struct {
 	subjects *fileSubjects       // nil if earlier records are not needed
 	ended    map[listingKey]bool // nil until a record of a stale copy needs it
 	moves    moves               // nil if older listings are not replaced
+	comparisons
 
 	isInOtherFile func(*apiv1.Listing) bool // set if a file that was not given may name a listing
 
@@ -192,6 +197,8 @@ type importRun struct {
 	drafted  error // a [DraftedError] if commands are drafted, not sent
 	result   ImportResult
 	inFlight map[listingKey]*pendingCommand
+	// extendedSize is the size of the ledger after the last [risk.Extend] command; zero if there was none.
+	extendedSize uint64
 }
 
 // Run reads all records, and returns when each has its outcome. The result is also valid together with an error. If To
@@ -230,6 +237,10 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if im.HasRead != nil {
 		im.HasRead()
 	}
+	if err == nil {
+		err = run.sendWaiting(true)
+	}
+	run.stopComparing()
 	if sent := group.Wait(); sent != nil {
 		err = sent // the reason why reading stopped
 	}
@@ -245,16 +256,16 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if err == nil {
 		err = run.liftTakenBack(ctx)
 	}
-	return run.result, err
+	return run.finalResult(), err
 }
 
 func (run *importRun) readAll(rows *RowReader) error {
 	for run.ctx.Err() == nil {
 		row, err := rows.Next()
 		if isEnd(err) {
-			run.sendNext()
+			err := run.submitNext(true)
 			run.progress(true)
-			return nil
+			return err
 		}
 		if err != nil {
 			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
@@ -322,7 +333,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 		return run.countDryRun(&report, subject)
 	default:
 		run.recordMove(subject, asked, &item)
-		run.enqueueItem(row, key, item, body)
+		return run.enqueueItem(row, key, item, body)
 	}
 	return nil
 }
@@ -396,14 +407,13 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	return report, subject, err
 }
 
-// enqueueItem adds an item to the next command. If a command about the same listing is in flight, it first waits for its
-// outcome.
-func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body risk.Body) {
-	run.waitForListing(key)
+// enqueueItem adds an item to the next command.
+func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body risk.Body) error {
 	run.next.add(row, key, item, body)
 	if len(run.next.items) == risk.MaxItems || run.next.bytes > batchBytes {
-		run.sendNext()
+		return run.submitNext(false)
 	}
+	return nil
 }
 
 // UnnamedCodes counts the records with each risk code that [risk.RiskTypeOf] does not
@@ -449,20 +459,6 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, asked risk.
 		}
 	}
 	return run.subjects.add(claimOf(asked.Kind, &report.Item), tokens, !report.isTakenBack())
-}
-
-// waitForListing waits until no command about the same listing is in flight.
-func (run *importRun) waitForListing(key listingKey) {
-	run.mu.Lock()
-	before := run.inFlight[key]
-	run.mu.Unlock()
-	if before == nil {
-		return
-	}
-	select {
-	case <-before.done:
-	case <-run.ctx.Done():
-	}
 }
 
 // OpenRows opens a file for an import. If the template has no source date, it gets the time at which the source made

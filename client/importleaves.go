@@ -46,9 +46,23 @@ func (n leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 		n.run.result.unanswered = n.run.result.unanswered || sendCtx.Err() != nil || retryable(err)
 		return receipt, err
 	}
+	if params.Kind() == risk.KindExtend {
+		n.run.extendedSize = max(n.run.extendedSize, receipt.Leaf+1)
+		return receipt, nil
+	}
 	n.run.result.addLeaf(receipt.Leaf)
 	n.run.result.CanUndo = n.run.result.CanUndo || slices.ContainsFunc(receipt.Outcomes, canBeUndone)
 	return receipt, nil
+}
+
+// finalResult returns the result with a size that includes the extensions. Its first leaf leaves them out, because an
+// undo takes the source of the first change in its range, and a colleague may report something during the extensions.
+func (run *importRun) finalResult() ImportResult {
+	result := run.result
+	if run.extendedSize > result.Size {
+		result.addLeaf(run.extendedSize - 1)
+	}
+	return result
 }
 
 // canBeUndone reports whether an undo can reverse the outcome of a command for a listing. It returns false for an

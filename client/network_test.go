@@ -18,15 +18,16 @@ import (
 // fakeNetwork applies commands to a state in memory by the rules of package risk. It stands for all
 // nodes at once.
 type fakeNetwork struct {
-	mu       sync.Mutex
-	records  map[string][]byte
-	links    map[risk.ListingKey]risk.ListingID
-	bodies   map[risk.ItemID]risk.Body
-	leaves   uint64
-	sent     [][]byte // what was submitted, in order
-	id       risk.Hash
-	reporter risk.ID
-	key      ed25519.PrivateKey
+	mu        sync.Mutex
+	records   map[string][]byte
+	links     map[risk.ListingKey]risk.ListingID
+	bodies    map[risk.ItemID]risk.Body
+	leaves    uint64
+	leafBytes int      // of all leaves
+	sent      [][]byte // what was submitted, in order
+	id        risk.Hash
+	reporter  risk.ID
+	key       ed25519.PrivateKey
 
 	// fail, if set, answers before the command is applied; lose after it.
 	fail, lose func(attempt int) error
@@ -75,6 +76,9 @@ func (n *fakeNetwork) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*api
 	if err != nil {
 		return nil, err
 	}
+	if result.Leaf {
+		n.leafBytes += len((&risk.Leaf{Header: signed.Header, Signatures: signed.Signatures, Outcomes: result.Outcomes}).Encode())
+	}
 	receipt := n.receipt(&result)
 	if n.lose != nil {
 		if err := n.lose(len(n.sent)); err != nil {
@@ -95,8 +99,11 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 	if result.Refusal != nil {
 		r.Result, r.Field, r.Text = result.Refusal.Kind.String(), result.Refusal.Field, result.Refusal.Text
 	}
+	if result.Command != nil {
+		outcomes = risk.AllOutcomes(result.Command.Params, outcomes)
+	}
 	for i, out := range outcomes {
-		o := &apiv1.Outcome{Status: out.Status.String(), Listing: out.Target.String()}
+		o := &apiv1.Outcome{Status: out.Status.String(), Listing: out.Target.String(), Suspended: slices.Contains(result.Suspended, uint16(i))}
 		if out.Status == risk.Refused {
 			o.Refusal = out.Refusal.String()
 		}
@@ -110,6 +117,17 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 		r.Outcomes = append(r.Outcomes, o)
 	}
 	return r
+}
+
+// compareReports encodes and decodes the comparison, as a client and a node do.
+func (n *fakeNetwork) compareReports(_ context.Context, c *risk.Comparison) (risk.Compared, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	decoded, err := risk.DecodeComparison(c.Encode())
+	if err != nil {
+		return risk.Compared{}, err
+	}
+	return decoded.Run(n, n.leaves, time.Now().UnixMilli())
 }
 
 // Export calls each for the current listings, and also for ended ones if asked, as a node does.

@@ -17,13 +17,21 @@ type pendingCommand struct {
 	done   chan struct{}
 }
 
-// sendNext sends the command that is being filled. If too many commands are in flight, it first
-// waits.
-func (run *importRun) sendNext() {
+// submitNext submits the command that is being filled. isLast is true at the end of the list.
+func (run *importRun) submitNext(isLast bool) error {
 	command := run.next
 	run.next = newPendingCommand()
+	return run.submit(command, isLast)
+}
+
+// send sends a command. It first waits if too many commands are in flight, or if one of them is about the same
+// listing.
+func (run *importRun) send(command *pendingCommand) {
 	if len(command.items) == 0 {
 		return
+	}
+	for _, key := range command.keys {
+		run.waitForListing(key)
 	}
 	run.mu.Lock()
 	for _, key := range command.keys {
@@ -48,6 +56,20 @@ func (run *importRun) sendNext() {
 		run.finishCommand(command)
 		return err
 	})
+}
+
+// waitForListing waits until no command about the same listing is in flight.
+func (run *importRun) waitForListing(key listingKey) {
+	run.mu.Lock()
+	before := run.inFlight[key]
+	run.mu.Unlock()
+	if before == nil {
+		return
+	}
+	select {
+	case <-before.done:
+	case <-run.ctx.Done():
+	}
 }
 
 func (run *importRun) finishCommand(command *pendingCommand) {
@@ -116,4 +138,13 @@ func (s *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.
 	s.items, s.bodies = append(s.items, item), append(s.bodies, body)
 	s.lines, s.keys = append(s.lines, row), append(s.keys, key)
 	s.bytes += len(body.Data) + 24
+}
+
+// hasSpaceFor reports whether the parts of one record fit into the command.
+func (s *pendingCommand) hasSpaceFor(parts []casePart) bool {
+	bytes := s.bytes
+	for i := range parts {
+		bytes += len(parts[i].body.Data) + 24
+	}
+	return len(s.items)+len(parts) <= risk.MaxItems && bytes <= batchBytes
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // PrepareImport sets the fields of an import that depend on the network: the keys with which identifiers become
-// tokens, the protocol, and the access to ended listings. The caller sets To, or leaves it nil for a dry run.
+// tokens, the protocol, and the access to ended listings. The caller sets To before, or leaves it nil for a dry run.
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
 	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
 	if im.Own != nil {
@@ -29,6 +29,9 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	im.Keys, im.Cases, im.types.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
 	if err := needsProtocol(im.Template.Item.Code, network.Protocol); err != nil {
 		return err
+	}
+	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
+		im.Comparer = c
 	}
 	if network.Protocol < SourcesProtocol {
 		im.Source = ""

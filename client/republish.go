@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/risknet/risknet/risk"
 )
@@ -28,7 +29,7 @@ type RepublishResult struct {
 	NotSendable int `json:"left"`
 }
 
-// Republish signs the reports and lifts of lost commands again, and sends them in their order. The
+// Republish signs the reports, extensions and lifts of lost commands again, and sends them in their order. The
 // items contain tokens, so the identifiers are not needed. The parameter lost must have all lost
 // commands of the author's institution. Otherwise Republish may publish a listing that a missing
 // command has lifted.
@@ -42,16 +43,23 @@ func Republish(ctx context.Context, a *Author, lost []LostCommand) (RepublishRes
 	}
 	for _, l := range lost {
 		command := r.commands[l.Leaf]
-		if command.Params.Kind() != risk.KindListings {
-			continue
+		var items []risk.Item
+		var bodies []risk.Body
+		count := 0
+		switch p := command.Params.(type) {
+		case *risk.Listings:
+			items, bodies = r.itemsToSend(l, &result)
+			count = len(items)
+		case *risk.Extend:
+			r.removeLostListings(p, &result)
+			count = len(p.Listings)
 		}
-		items, bodies := r.itemsToSend(l, &result)
-		if len(items) == 0 {
+		if count == 0 {
 			continue
 		}
 		receipt, err := a.Do(ctx, command.Params, items, bodies)
 		if _, isRefused := errors.AsType[*RefusedError](err); isRefused {
-			result.Refused += len(items)
+			result.Refused += count
 			continue
 		}
 		if err != nil {
@@ -120,6 +128,15 @@ func (r *republishRun) itemsToSend(l LostCommand, result *RepublishResult) (item
 		}
 	}
 	return items, bodies
+}
+
+// removeLostListings removes the listings of lost commands from an extension, because their ids now belong to other
+// listings or to none. The comparison then counts as made before the loss.
+func (r *republishRun) removeLostListings(p *risk.Extend, result *RepublishResult) {
+	before := len(p.Listings)
+	p.Listings = slices.DeleteFunc(p.Listings, func(id risk.ListingID) bool { return id.Leaf >= r.firstLeaf })
+	result.NotSendable += before - len(p.Listings)
+	p.Size = min(p.Size, r.firstLeaf)
 }
 
 // firstOfReport returns the index of the first item in the report to which an item belongs.

@@ -30,7 +30,7 @@ const otherCommands = "others"
 
 var commandGroups = []commandGroup{
 	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindStageRules, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
-	{name: "reports", title: phrase{"Listings", "名单记录"}, kinds: []risk.CommandKind{risk.KindListings, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
+	{name: "reports", title: phrase{"Listings", "名单记录"}, kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
 	{name: "complaints", title: phrase{"Complaints", "异议申诉"}, kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetClosedDays}},
 	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindApply, risk.KindAdmit, risk.KindAdvance, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
 	{name: "products", title: phrase{"Products", "产品"}, kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},

@@ -245,6 +245,9 @@ func receiptOf(a *store.Applied) *apiv1.Receipt {
 	}
 	r.Recorded = a.Result.Leaf || a.Result.First != nil
 	r.Leaf = a.Leaf
+	if command := a.Result.Command; command != nil {
+		outcomes = risk.AllOutcomes(command.Params, outcomes)
+	}
 	r.Outcomes = wire.Outcomes(outcomes, a.Leaf)
 	for _, i := range a.Result.Suspended {
 		r.Outcomes[i].Suspended = true

@@ -116,6 +116,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Registry/ExportListings", all, all, all, own, no},
 	{"/risknet.v1.Registry/FindListings", all, all, all, own, no},
 	{"/risknet.v1.Registry/ListChanges", all, all, all, own, no},
+	{"/risknet.v1.Registry/CompareReports", all, all, all, own, no},
 	{"/risknet.v1.Registry/RuleSets", all, all, all, all, no},
 	{"/risknet.v1.Registry/RuleSource", all, all, all, all, no},
 	{"/risknet.v1.Registry/Institutions", all, all, all, all, no},

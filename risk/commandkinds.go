@@ -61,6 +61,7 @@ const (
 	KindUndo           CommandKind = 35 // take back a reporter's changes to listings
 	KindStageRules     CommandKind = 36 // activate a rule set in stages, or with its own bound
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy
+	KindExtend         CommandKind = 38 // report listings again with new dates
 )
 
 const commandKindCount = CommandKind(len(commands))
@@ -135,6 +136,8 @@ var commands = [...]commandRow{
 
 	KindStageRules:     {name: "stage_rules", purpose: "move rule sets from stage to stage", chinese: "分阶段启用规则集", params: newParams[StageRules], protocol: 8, authors: hubOnly},
 	KindRollbackPolicy: {name: "rollback_policy", purpose: "bring back the previous policy", chinese: "回退共享策略", params: newParams[RollbackPolicy], protocol: 8, authors: hubOnly},
+
+	KindExtend: {name: "extend", purpose: "extend listings", chinese: "延长名单记录有效期", params: newParams[Extend], protocol: 8, authors: hubAndMembers},
 }
 
 // newParams returns new, empty fields of a command.

@@ -63,7 +63,9 @@ func drawLater(t *rapid.T, network *testNetwork) *Signed {
 		return ItemID{Leaf: rapid.Uint64Range(4, uint64(len(network.log))).Draw(t, "leaf"), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
 	}
 	complaint := func() ID { return idNamed(rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "complaint")) }
-	switch rapid.IntRange(0, 14).Draw(t, "later") {
+	switch rapid.IntRange(0, 15).Draw(t, "later") {
+	case 15:
+		return network.sign(drawExtend(t, network), nil)
 	case 13, 14:
 		return network.sign(drawUndo(t, network), nil)
 	case 11, 12:

@@ -9,21 +9,11 @@ import (
 // apply handles each item by itself, so a refused item does not stop the others. The items of a
 // report about several identifiers are handled together.
 func (*Listings) apply(s *step) error {
-	epochs, err := LoadEpochs(s)
-	if err != nil {
+	if err := s.loadReportingState(s.cmd.Author); err != nil {
 		return err
 	}
-	s.epochs = epochs
-	if s.lives, err = LoadLives(s); err != nil {
-		return err
-	}
-	author, err := LoadInstitution(s, s.cmd.Author)
-	if err != nil {
-		return err
-	}
-	s.quarantined = author != nil && author.Stage == StageQuarantined
 	var rest []Outcome // outcomes for the next items of the same report
-	err = s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
+	err := s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		if len(rest) > 0 {
 			out := rest[0]
 			rest = rest[1:]
@@ -49,6 +39,19 @@ func (*Listings) apply(s *step) error {
 		return err
 	}
 	return s.saveCause()
+}
+
+// loadReportingState reads the records that [step.validatePublication] and [step.readKey] need.
+func (s *step) loadReportingState(reporter ID) (err error) {
+	if s.epochs, err = LoadEpochs(s); err != nil {
+		return err
+	}
+	if s.lives, err = LoadLives(s); err != nil {
+		return err
+	}
+	author, err := LoadInstitution(s, reporter)
+	s.quarantined = author != nil && author.Stage == StageQuarantined
+	return err
 }
 
 func (s *step) applyItem(id ItemID, item *Item, body Body) (Outcome, error) {

@@ -141,7 +141,7 @@ type Leaf struct {
 	At         int64
 	Proposer   ID
 	Refusal    Refusal
-	Outcomes   []Outcome // one for each item or act; none if the command was refused
+	Outcomes   []Outcome // see [AllOutcomes]; none if the command was refused
 	State      Hash
 }
 

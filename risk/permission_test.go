@@ -124,6 +124,8 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 		return &Findings{List: []Finding{{Target: ListingID{Leaf: 1}, Result: FoundRight}}}, nil, nil
 	case KindUndo:
 		return &Undo{Reporter: acquirer.id, From: 1, To: uint64(len(network.log)), Listings: []ListingID{{Leaf: 1}}}, nil, nil
+	case KindExtend:
+		return &Extend{Size: 1, Expiry: network.now + day, Listings: []ListingID{{Leaf: 1}}}, nil, nil
 	case KindStageRules:
 		return &StageRules{Version: 1, Stage: RulesInShadow}, nil, nil
 	case KindRollbackPolicy:
@@ -184,6 +186,7 @@ var whoMay = map[CommandKind][6]Refusal{
 	KindSetSealingKey:    {Accepted, Accepted, Accepted, Accepted, UnknownKey, KeyRetired},
 
 	KindUndo:           {Accepted, NeedsCosigner, Accepted, NotPermitted, UnknownKey, KeyRetired},
+	KindExtend:         {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindStageRules:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindRollbackPolicy: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 

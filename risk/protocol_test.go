@@ -19,7 +19,7 @@ func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
 		5: {"restore_rules", "switch_rule"},
 		6: {"complain", "answer_complaints", "set_closed_days", "set_sealing_key", "erase", "findings", "item 9"},
 		7: {"set_products", "permits", "close_days"},
-		8: {"undo", "stage_rules", "rollback_policy"}, // may grow until the next release; see addedByProtocol8
+		8: {"undo", "stage_rules", "rollback_policy", "extend"}, // may grow until the next release; see addedByProtocol8
 	}
 	got := map[uint32][]string{}
 	for kind := KindFound; kind < commandKindCount; kind++ {
@@ -42,7 +42,7 @@ var addedByProtocol8 = struct {
 	commands, operations, refusalCount, outcomes, reasons []string
 	tables                                                string // in the order of their bytes
 	codes                                                 [2]uint16
-}{codes: [2]uint16{1001, 1099}, commands: []string{"undo", "stage_rules", "rollback_policy"}, outcomes: []string{"undone", "restored"}, tables: "BTW"}
+}{codes: [2]uint16{1001, 1099}, commands: []string{"undo", "stage_rules", "rollback_policy", "extend"}, outcomes: []string{"undone", "restored"}, tables: "BTW"}
 
 func TestProtocol7DoesNotChange(t *testing.T) {
 	listNames := func(from, to int, name func(n int) string) (names []string) {

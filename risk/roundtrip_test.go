@@ -165,6 +165,8 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 			p.Listings, p.Complaints = append(p.Listings, drawTarget(t)), append(p.Complaints, drawID(t))
 		}
 		return p
+	case KindExtend:
+		return drawExtendParams(t)
 	case KindUndo:
 		p := &Undo{Reporter: drawID(t), From: rapid.Uint64().Draw(t, "from"), To: rapid.Uint64().Draw(t, "to"), IsAbuse: rapid.Bool().Draw(t, "abuse"), Listings: []ListingID{}}
 		for range rapid.IntRange(0, 3).Draw(t, "undone") {

@@ -119,6 +119,7 @@ func sampleParams() []Params {
 		&Undo{Reporter: acquirer.id, From: 0x0102, To: 0x0304, IsAbuse: true, Listings: []ListingID{{Leaf: 77, Item: 3}, {Leaf: 78}}},
 		&StageRules{Version: 0x0102, Stage: RulesAtSomeInstitutions, StopLimit: 0x030405, Institutions: []string{"Acquirer", "银行"}},
 		&RollbackPolicy{From: 0x0102},
+		&Extend{Size: 0x0102, Time: foundingTime, Expiry: foundingTime + 30*day, SourceDate: foundingTime - day, Listings: []ListingID{{Leaf: 77}, {Leaf: 77, Item: 9}, {Leaf: 78, Item: 3}}},
 		&ReplaceHubKeys{Until: foundingTime + day, Keys: []PublicKey{spare}, Ended: []ID{{1}, {2}}, Absent: []ID{{3}}, Consent: []Consent{{Node: ID{4}, Signature: [64]byte{5, 63: 6}}}},
 	}
 }

@@ -54,7 +54,7 @@ func touchesNodes(e *Entry) bool {
 		return true
 	}
 	switch command.Params.Kind() {
-	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo:
+	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo, risk.KindExtend:
 		return false
 	}
 	return true

@@ -1676,6 +1676,185 @@ func (x *ExportListingsRequest) GetReporter() string {
 	return ""
 }
 
+type CompareReportsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reporting id and up to 512 items with their bodies, in the encoding of risk.Comparison.
+	Comparison    []byte `protobuf:"bytes,1,opt,name=comparison,proto3" json:"comparison,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareReportsRequest) Reset() {
+	*x = CompareReportsRequest{}
+	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareReportsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareReportsRequest) ProtoMessage() {}
+
+func (x *CompareReportsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareReportsRequest.ProtoReflect.Descriptor instead.
+func (*CompareReportsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *CompareReportsRequest) GetComparison() []byte {
+	if x != nil {
+		return x.Comparison
+	}
+	return nil
+}
+
+type CompareReportsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The size of the ledger and the network's time in the state that was compared.
+	Size   uint64 `protobuf:"varint,1,opt,name=size,proto3" json:"size,omitempty"`
+	TimeMs int64  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// In the order of the items.
+	Matches       []*ReportMatch `protobuf:"bytes,3,rep,name=matches,proto3" json:"matches,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareReportsResponse) Reset() {
+	*x = CompareReportsResponse{}
+	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareReportsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareReportsResponse) ProtoMessage() {}
+
+func (x *CompareReportsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareReportsResponse.ProtoReflect.Descriptor instead.
+func (*CompareReportsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *CompareReportsResponse) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *CompareReportsResponse) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *CompareReportsResponse) GetMatches() []*ReportMatch {
+	if x != nil {
+		return x.Matches
+	}
+	return nil
+}
+
+// ReportMatch is a report whose listing has the same content.
+type ReportMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the report's first item.
+	Index uint32 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The id of the listing.
+	Leaf uint64 `protobuf:"varint,2,opt,name=leaf,proto3" json:"leaf,omitempty"`
+	Item uint32 `protobuf:"varint,3,opt,name=item,proto3" json:"item,omitempty"`
+	// The report has a later expiry and a later source date than the listing.
+	Extends       bool `protobuf:"varint,4,opt,name=extends,proto3" json:"extends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportMatch) Reset() {
+	*x = ReportMatch{}
+	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportMatch) ProtoMessage() {}
+
+func (x *ReportMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportMatch.ProtoReflect.Descriptor instead.
+func (*ReportMatch) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ReportMatch) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ReportMatch) GetLeaf() uint64 {
+	if x != nil {
+		return x.Leaf
+	}
+	return 0
+}
+
+func (x *ReportMatch) GetItem() uint32 {
+	if x != nil {
+		return x.Item
+	}
+	return 0
+}
+
+func (x *ReportMatch) GetExtends() bool {
+	if x != nil {
+		return x.Extends
+	}
+	return false
+}
+
 // FindListingsRequest is a filter. A field that is left out lets every listing pass.
 type FindListingsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1704,7 +1883,7 @@ type FindListingsRequest struct {
 
 func (x *FindListingsRequest) Reset() {
 	*x = FindListingsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	mi := &file_risknet_v1_network_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1716,7 +1895,7 @@ func (x *FindListingsRequest) String() string {
 func (*FindListingsRequest) ProtoMessage() {}
 
 func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	mi := &file_risknet_v1_network_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1729,7 +1908,7 @@ func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsRequest.ProtoReflect.Descriptor instead.
 func (*FindListingsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FindListingsRequest) GetReporter() string {
@@ -1824,7 +2003,7 @@ type FindListingsResponse struct {
 
 func (x *FindListingsResponse) Reset() {
 	*x = FindListingsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +2015,7 @@ func (x *FindListingsResponse) String() string {
 func (*FindListingsResponse) ProtoMessage() {}
 
 func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +2028,7 @@ func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsResponse.ProtoReflect.Descriptor instead.
 func (*FindListingsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FindListingsResponse) GetListings() []*Listing {
@@ -1902,7 +2081,7 @@ type ListChangesRequest struct {
 
 func (x *ListChangesRequest) Reset() {
 	*x = ListChangesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2093,7 @@ func (x *ListChangesRequest) String() string {
 func (*ListChangesRequest) ProtoMessage() {}
 
 func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2106,7 @@ func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesRequest.ProtoReflect.Descriptor instead.
 func (*ListChangesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListChangesRequest) GetReporter() string {
@@ -1996,7 +2175,7 @@ type ListChangesResponse struct {
 
 func (x *ListChangesResponse) Reset() {
 	*x = ListChangesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[24]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2187,7 @@ func (x *ListChangesResponse) String() string {
 func (*ListChangesResponse) ProtoMessage() {}
 
 func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[24]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2200,7 @@ func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesResponse.ProtoReflect.Descriptor instead.
 func (*ListChangesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListChangesResponse) GetLeaf() uint64 {
@@ -2103,7 +2282,7 @@ type ListingChange struct {
 
 func (x *ListingChange) Reset() {
 	*x = ListingChange{}
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2294,7 @@ func (x *ListingChange) String() string {
 func (*ListingChange) ProtoMessage() {}
 
 func (x *ListingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2307,7 @@ func (x *ListingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListingChange.ProtoReflect.Descriptor instead.
 func (*ListingChange) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListingChange) GetListing() string {
@@ -2188,7 +2367,7 @@ type RuleSetsRequest struct {
 
 func (x *RuleSetsRequest) Reset() {
 	*x = RuleSetsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2379,7 @@ func (x *RuleSetsRequest) String() string {
 func (*RuleSetsRequest) ProtoMessage() {}
 
 func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2392,7 @@ func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsRequest.ProtoReflect.Descriptor instead.
 func (*RuleSetsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
 }
 
 type RuleSetsResponse struct {
@@ -2239,7 +2418,7 @@ type RuleSetsResponse struct {
 
 func (x *RuleSetsResponse) Reset() {
 	*x = RuleSetsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2251,7 +2430,7 @@ func (x *RuleSetsResponse) String() string {
 func (*RuleSetsResponse) ProtoMessage() {}
 
 func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2264,7 +2443,7 @@ func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsResponse.ProtoReflect.Descriptor instead.
 func (*RuleSetsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RuleSetsResponse) GetRuleSets() []*RuleSet {
@@ -2340,7 +2519,7 @@ type StagedRules struct {
 
 func (x *StagedRules) Reset() {
 	*x = StagedRules{}
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2531,7 @@ func (x *StagedRules) String() string {
 func (*StagedRules) ProtoMessage() {}
 
 func (x *StagedRules) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2544,7 @@ func (x *StagedRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedRules.ProtoReflect.Descriptor instead.
 func (*StagedRules) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StagedRules) GetVersion() uint32 {
@@ -2414,7 +2593,7 @@ type RuleOff struct {
 
 func (x *RuleOff) Reset() {
 	*x = RuleOff{}
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2605,7 @@ func (x *RuleOff) String() string {
 func (*RuleOff) ProtoMessage() {}
 
 func (x *RuleOff) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2618,7 @@ func (x *RuleOff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleOff.ProtoReflect.Descriptor instead.
 func (*RuleOff) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RuleOff) GetRule() string {
@@ -2469,7 +2648,7 @@ type RuleSet struct {
 
 func (x *RuleSet) Reset() {
 	*x = RuleSet{}
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2660,7 @@ func (x *RuleSet) String() string {
 func (*RuleSet) ProtoMessage() {}
 
 func (x *RuleSet) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2673,7 @@ func (x *RuleSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSet.ProtoReflect.Descriptor instead.
 func (*RuleSet) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RuleSet) GetVersion() uint32 {
@@ -2541,7 +2720,7 @@ type RuleSourceRequest struct {
 
 func (x *RuleSourceRequest) Reset() {
 	*x = RuleSourceRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2732,7 @@ func (x *RuleSourceRequest) String() string {
 func (*RuleSourceRequest) ProtoMessage() {}
 
 func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2745,7 @@ func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceRequest.ProtoReflect.Descriptor instead.
 func (*RuleSourceRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RuleSourceRequest) GetVersion() uint32 {
@@ -2586,7 +2765,7 @@ type RuleSourceResponse struct {
 
 func (x *RuleSourceResponse) Reset() {
 	*x = RuleSourceResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2598,7 +2777,7 @@ func (x *RuleSourceResponse) String() string {
 func (*RuleSourceResponse) ProtoMessage() {}
 
 func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2611,7 +2790,7 @@ func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceResponse.ProtoReflect.Descriptor instead.
 func (*RuleSourceResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RuleSourceResponse) GetSource() []byte {
@@ -2636,7 +2815,7 @@ type InstitutionsRequest struct {
 
 func (x *InstitutionsRequest) Reset() {
 	*x = InstitutionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2827,7 @@ func (x *InstitutionsRequest) String() string {
 func (*InstitutionsRequest) ProtoMessage() {}
 
 func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2840,7 @@ func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
 }
 
 type InstitutionsResponse struct {
@@ -2673,7 +2852,7 @@ type InstitutionsResponse struct {
 
 func (x *InstitutionsResponse) Reset() {
 	*x = InstitutionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2864,7 @@ func (x *InstitutionsResponse) String() string {
 func (*InstitutionsResponse) ProtoMessage() {}
 
 func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2877,7 @@ func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *InstitutionsResponse) GetInstitutions() []*Institution {
@@ -2736,7 +2915,7 @@ type Institution struct {
 
 func (x *Institution) Reset() {
 	*x = Institution{}
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2927,7 @@ func (x *Institution) String() string {
 func (*Institution) ProtoMessage() {}
 
 func (x *Institution) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2940,7 @@ func (x *Institution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Institution.ProtoReflect.Descriptor instead.
 func (*Institution) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Institution) GetReporter() string {
@@ -2862,7 +3041,7 @@ type AuthorKey struct {
 
 func (x *AuthorKey) Reset() {
 	*x = AuthorKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3053,7 @@ func (x *AuthorKey) String() string {
 func (*AuthorKey) ProtoMessage() {}
 
 func (x *AuthorKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3066,7 @@ func (x *AuthorKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorKey.ProtoReflect.Descriptor instead.
 func (*AuthorKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AuthorKey) GetId() string {
@@ -2926,7 +3105,7 @@ type PolicyRequest struct {
 
 func (x *PolicyRequest) Reset() {
 	*x = PolicyRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +3117,7 @@ func (x *PolicyRequest) String() string {
 func (*PolicyRequest) ProtoMessage() {}
 
 func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +3130,7 @@ func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRequest.ProtoReflect.Descriptor instead.
 func (*PolicyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
 }
 
 type PolicyResponse struct {
@@ -2968,7 +3147,7 @@ type PolicyResponse struct {
 
 func (x *PolicyResponse) Reset() {
 	*x = PolicyResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3159,7 @@ func (x *PolicyResponse) String() string {
 func (*PolicyResponse) ProtoMessage() {}
 
 func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3172,7 @@ func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyResponse.ProtoReflect.Descriptor instead.
 func (*PolicyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PolicyResponse) GetPolicy() []byte {
@@ -3025,7 +3204,7 @@ type LivesRequest struct {
 
 func (x *LivesRequest) Reset() {
 	*x = LivesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3216,7 @@ func (x *LivesRequest) String() string {
 func (*LivesRequest) ProtoMessage() {}
 
 func (x *LivesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3229,7 @@ func (x *LivesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesRequest.ProtoReflect.Descriptor instead.
 func (*LivesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
 }
 
 type LivesResponse struct {
@@ -3064,7 +3243,7 @@ type LivesResponse struct {
 
 func (x *LivesResponse) Reset() {
 	*x = LivesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3076,7 +3255,7 @@ func (x *LivesResponse) String() string {
 func (*LivesResponse) ProtoMessage() {}
 
 func (x *LivesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3089,7 +3268,7 @@ func (x *LivesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesResponse.ProtoReflect.Descriptor instead.
 func (*LivesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LivesResponse) GetLives() []*Life {
@@ -3117,7 +3296,7 @@ type Life struct {
 
 func (x *Life) Reset() {
 	*x = Life{}
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3308,7 @@ func (x *Life) String() string {
 func (*Life) ProtoMessage() {}
 
 func (x *Life) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3321,7 @@ func (x *Life) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Life.ProtoReflect.Descriptor instead.
 func (*Life) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Life) GetCode() uint32 {
@@ -3167,7 +3346,7 @@ type InstitutionCodesRequest struct {
 
 func (x *InstitutionCodesRequest) Reset() {
 	*x = InstitutionCodesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3179,7 +3358,7 @@ func (x *InstitutionCodesRequest) String() string {
 func (*InstitutionCodesRequest) ProtoMessage() {}
 
 func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3192,7 +3371,7 @@ func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
 }
 
 type InstitutionCodesResponse struct {
@@ -3204,7 +3383,7 @@ type InstitutionCodesResponse struct {
 
 func (x *InstitutionCodesResponse) Reset() {
 	*x = InstitutionCodesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3395,7 @@ func (x *InstitutionCodesResponse) String() string {
 func (*InstitutionCodesResponse) ProtoMessage() {}
 
 func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3408,7 @@ func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *InstitutionCodesResponse) GetCodes() *InstitutionCodes {
@@ -3254,7 +3433,7 @@ type InstitutionCodes struct {
 
 func (x *InstitutionCodes) Reset() {
 	*x = InstitutionCodes{}
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3266,7 +3445,7 @@ func (x *InstitutionCodes) String() string {
 func (*InstitutionCodes) ProtoMessage() {}
 
 func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3279,7 +3458,7 @@ func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodes.ProtoReflect.Descriptor instead.
 func (*InstitutionCodes) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *InstitutionCodes) GetVersion() uint32 {
@@ -3315,7 +3494,7 @@ type InstitutionCode struct {
 
 func (x *InstitutionCode) Reset() {
 	*x = InstitutionCode{}
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3506,7 @@ func (x *InstitutionCode) String() string {
 func (*InstitutionCode) ProtoMessage() {}
 
 func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3519,7 @@ func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCode.ProtoReflect.Descriptor instead.
 func (*InstitutionCode) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *InstitutionCode) GetKinds() []string {
@@ -3369,7 +3548,7 @@ type InstitutionName struct {
 
 func (x *InstitutionName) Reset() {
 	*x = InstitutionName{}
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3560,7 @@ func (x *InstitutionName) String() string {
 func (*InstitutionName) ProtoMessage() {}
 
 func (x *InstitutionName) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3573,7 @@ func (x *InstitutionName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionName.ProtoReflect.Descriptor instead.
 func (*InstitutionName) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *InstitutionName) GetName() string {
@@ -3419,7 +3598,7 @@ type ProtectionsRequest struct {
 
 func (x *ProtectionsRequest) Reset() {
 	*x = ProtectionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3431,7 +3610,7 @@ func (x *ProtectionsRequest) String() string {
 func (*ProtectionsRequest) ProtoMessage() {}
 
 func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3444,7 +3623,7 @@ func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsRequest.ProtoReflect.Descriptor instead.
 func (*ProtectionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
 }
 
 type ProtectionsResponse struct {
@@ -3457,7 +3636,7 @@ type ProtectionsResponse struct {
 
 func (x *ProtectionsResponse) Reset() {
 	*x = ProtectionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3469,7 +3648,7 @@ func (x *ProtectionsResponse) String() string {
 func (*ProtectionsResponse) ProtoMessage() {}
 
 func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3482,7 +3661,7 @@ func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsResponse.ProtoReflect.Descriptor instead.
 func (*ProtectionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ProtectionsResponse) GetHead() *Head {
@@ -3520,7 +3699,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3532,7 +3711,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3545,7 +3724,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Protection) GetId() string {
@@ -3633,7 +3812,7 @@ type KeyringRequest struct {
 
 func (x *KeyringRequest) Reset() {
 	*x = KeyringRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3824,7 @@ func (x *KeyringRequest) String() string {
 func (*KeyringRequest) ProtoMessage() {}
 
 func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3837,7 @@ func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringRequest.ProtoReflect.Descriptor instead.
 func (*KeyringRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
 }
 
 type KeyringResponse struct {
@@ -3678,7 +3857,7 @@ type KeyringResponse struct {
 
 func (x *KeyringResponse) Reset() {
 	*x = KeyringResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +3869,7 @@ func (x *KeyringResponse) String() string {
 func (*KeyringResponse) ProtoMessage() {}
 
 func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3882,7 @@ func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringResponse.ProtoReflect.Descriptor instead.
 func (*KeyringResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *KeyringResponse) GetKeys() []*TokenKey {
@@ -3751,7 +3930,7 @@ type TokenKey struct {
 
 func (x *TokenKey) Reset() {
 	*x = TokenKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3763,7 +3942,7 @@ func (x *TokenKey) String() string {
 func (*TokenKey) ProtoMessage() {}
 
 func (x *TokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3776,7 +3955,7 @@ func (x *TokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenKey.ProtoReflect.Descriptor instead.
 func (*TokenKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TokenKey) GetEpoch() uint32 {
@@ -3817,7 +3996,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3829,7 +4008,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3842,7 +4021,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Override) GetKind() string {
@@ -3910,7 +4089,7 @@ type OverrideBatch struct {
 
 func (x *OverrideBatch) Reset() {
 	*x = OverrideBatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +4101,7 @@ func (x *OverrideBatch) String() string {
 func (*OverrideBatch) ProtoMessage() {}
 
 func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4114,7 @@ func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatch.ProtoReflect.Descriptor instead.
 func (*OverrideBatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *OverrideBatch) GetOverrides() []*Override {
@@ -3955,7 +4134,7 @@ type OverrideBatchResponse struct {
 
 func (x *OverrideBatchResponse) Reset() {
 	*x = OverrideBatchResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3967,7 +4146,7 @@ func (x *OverrideBatchResponse) String() string {
 func (*OverrideBatchResponse) ProtoMessage() {}
 
 func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3980,7 +4159,7 @@ func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatchResponse.ProtoReflect.Descriptor instead.
 func (*OverrideBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OverrideBatchResponse) GetChanged() uint32 {
@@ -3998,7 +4177,7 @@ type OverridesRequest struct {
 
 func (x *OverridesRequest) Reset() {
 	*x = OverridesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4010,7 +4189,7 @@ func (x *OverridesRequest) String() string {
 func (*OverridesRequest) ProtoMessage() {}
 
 func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4023,7 +4202,7 @@ func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesRequest.ProtoReflect.Descriptor instead.
 func (*OverridesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
 }
 
 type OverridesResponse struct {
@@ -4035,7 +4214,7 @@ type OverridesResponse struct {
 
 func (x *OverridesResponse) Reset() {
 	*x = OverridesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4047,7 +4226,7 @@ func (x *OverridesResponse) String() string {
 func (*OverridesResponse) ProtoMessage() {}
 
 func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4060,7 +4239,7 @@ func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesResponse.ProtoReflect.Descriptor instead.
 func (*OverridesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OverridesResponse) GetOverrides() []*Override {
@@ -4085,7 +4264,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4276,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4289,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *NodeStatusRequest) GetNode() string {
@@ -4196,7 +4375,7 @@ type NodeStatusResponse struct {
 
 func (x *NodeStatusResponse) Reset() {
 	*x = NodeStatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4208,7 +4387,7 @@ func (x *NodeStatusResponse) String() string {
 func (*NodeStatusResponse) ProtoMessage() {}
 
 func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4221,7 +4400,7 @@ func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*NodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *NodeStatusResponse) GetName() string {
@@ -4435,7 +4614,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4447,7 +4626,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4460,7 +4639,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
 }
 
 type StatusResponse struct {
@@ -4474,7 +4653,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4665,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4678,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -4554,7 +4733,7 @@ type StatusRow struct {
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4566,7 +4745,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4579,7 +4758,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StatusRow) GetName() string {
@@ -4733,7 +4912,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4745,7 +4924,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4758,7 +4937,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -4782,7 +4961,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4973,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4986,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -4839,7 +5018,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5030,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5043,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 type BackupPart struct {
@@ -4876,7 +5055,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4888,7 +5067,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4901,7 +5080,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -4922,7 +5101,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +5113,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5126,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -4974,7 +5153,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4986,7 +5165,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4999,7 +5178,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5019,7 +5198,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5031,7 +5210,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5044,7 +5223,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5077,7 +5256,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5089,7 +5268,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5102,7 +5281,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5171,7 +5350,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5183,7 +5362,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5196,7 +5375,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5216,7 +5395,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5228,7 +5407,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5241,7 +5420,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -5262,7 +5441,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5274,7 +5453,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5287,7 +5466,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -5310,7 +5489,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5501,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5514,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -5366,7 +5545,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5378,7 +5557,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5391,7 +5570,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -5442,7 +5621,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5454,7 +5633,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5467,7 +5646,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -5564,7 +5743,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5576,7 +5755,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5589,7 +5768,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -5613,7 +5792,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5625,7 +5804,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5638,7 +5817,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -5798,7 +5977,20 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06holder\x18\x03 \x01(\tR\x06holder\"I\n" +
 	"\x15ExportListingsRequest\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x1a\n" +
-	"\breporter\x18\x02 \x01(\tR\breporter\"\xbb\x02\n" +
+	"\breporter\x18\x02 \x01(\tR\breporter\"7\n" +
+	"\x15CompareReportsRequest\x12\x1e\n" +
+	"\n" +
+	"comparison\x18\x01 \x01(\fR\n" +
+	"comparison\"x\n" +
+	"\x16CompareReportsResponse\x12\x12\n" +
+	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x121\n" +
+	"\amatches\x18\x03 \x03(\v2\x17.risknet.v1.ReportMatchR\amatches\"e\n" +
+	"\vReportMatch\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
+	"\x04leaf\x18\x02 \x01(\x04R\x04leaf\x12\x12\n" +
+	"\x04item\x18\x03 \x01(\rR\x04item\x12\x18\n" +
+	"\aextends\x18\x04 \x01(\bR\aextends\"\xbb\x02\n" +
 	"\x13FindListingsRequest\x12\x1a\n" +
 	"\breporter\x18\x01 \x01(\tR\breporter\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x17\n" +
@@ -6099,13 +6291,14 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05other\x18\x02 \x01(\fR\x05other2\x85\x01\n" +
 	"\bCommands\x128\n" +
 	"\x06Submit\x12\x19.risknet.v1.SubmitRequest\x1a\x13.risknet.v1.Receipt\x12?\n" +
-	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\xeb\a\n" +
+	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\xc4\b\n" +
 	"\bRegistry\x12B\n" +
 	"\aNetwork\x12\x1a.risknet.v1.NetworkRequest\x1a\x1b.risknet.v1.NetworkResponse\x12E\n" +
 	"\bListings\x12\x1b.risknet.v1.ListingsRequest\x1a\x1c.risknet.v1.ListingsResponse\x12J\n" +
 	"\x0eExportListings\x12!.risknet.v1.ExportListingsRequest\x1a\x13.risknet.v1.Listing0\x01\x12Q\n" +
 	"\fFindListings\x12\x1f.risknet.v1.FindListingsRequest\x1a .risknet.v1.FindListingsResponse\x12P\n" +
-	"\vListChanges\x12\x1e.risknet.v1.ListChangesRequest\x1a\x1f.risknet.v1.ListChangesResponse0\x01\x12E\n" +
+	"\vListChanges\x12\x1e.risknet.v1.ListChangesRequest\x1a\x1f.risknet.v1.ListChangesResponse0\x01\x12W\n" +
+	"\x0eCompareReports\x12!.risknet.v1.CompareReportsRequest\x1a\".risknet.v1.CompareReportsResponse\x12E\n" +
 	"\bRuleSets\x12\x1b.risknet.v1.RuleSetsRequest\x1a\x1c.risknet.v1.RuleSetsResponse\x12K\n" +
 	"\n" +
 	"RuleSource\x12\x1d.risknet.v1.RuleSourceRequest\x1a\x1e.risknet.v1.RuleSourceResponse\x12Q\n" +
@@ -6153,7 +6346,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6176,187 +6369,193 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*CaseListing)(nil),              // 18: risknet.v1.CaseListing
 	(*Evidence)(nil),                 // 19: risknet.v1.Evidence
 	(*ExportListingsRequest)(nil),    // 20: risknet.v1.ExportListingsRequest
-	(*FindListingsRequest)(nil),      // 21: risknet.v1.FindListingsRequest
-	(*FindListingsResponse)(nil),     // 22: risknet.v1.FindListingsResponse
-	(*ListChangesRequest)(nil),       // 23: risknet.v1.ListChangesRequest
-	(*ListChangesResponse)(nil),      // 24: risknet.v1.ListChangesResponse
-	(*ListingChange)(nil),            // 25: risknet.v1.ListingChange
-	(*RuleSetsRequest)(nil),          // 26: risknet.v1.RuleSetsRequest
-	(*RuleSetsResponse)(nil),         // 27: risknet.v1.RuleSetsResponse
-	(*StagedRules)(nil),              // 28: risknet.v1.StagedRules
-	(*RuleOff)(nil),                  // 29: risknet.v1.RuleOff
-	(*RuleSet)(nil),                  // 30: risknet.v1.RuleSet
-	(*RuleSourceRequest)(nil),        // 31: risknet.v1.RuleSourceRequest
-	(*RuleSourceResponse)(nil),       // 32: risknet.v1.RuleSourceResponse
-	(*InstitutionsRequest)(nil),      // 33: risknet.v1.InstitutionsRequest
-	(*InstitutionsResponse)(nil),     // 34: risknet.v1.InstitutionsResponse
-	(*Institution)(nil),              // 35: risknet.v1.Institution
-	(*AuthorKey)(nil),                // 36: risknet.v1.AuthorKey
-	(*PolicyRequest)(nil),            // 37: risknet.v1.PolicyRequest
-	(*PolicyResponse)(nil),           // 38: risknet.v1.PolicyResponse
-	(*LivesRequest)(nil),             // 39: risknet.v1.LivesRequest
-	(*LivesResponse)(nil),            // 40: risknet.v1.LivesResponse
-	(*Life)(nil),                     // 41: risknet.v1.Life
-	(*InstitutionCodesRequest)(nil),  // 42: risknet.v1.InstitutionCodesRequest
-	(*InstitutionCodesResponse)(nil), // 43: risknet.v1.InstitutionCodesResponse
-	(*InstitutionCodes)(nil),         // 44: risknet.v1.InstitutionCodes
-	(*InstitutionCode)(nil),          // 45: risknet.v1.InstitutionCode
-	(*InstitutionName)(nil),          // 46: risknet.v1.InstitutionName
-	(*ProtectionsRequest)(nil),       // 47: risknet.v1.ProtectionsRequest
-	(*ProtectionsResponse)(nil),      // 48: risknet.v1.ProtectionsResponse
-	(*Protection)(nil),               // 49: risknet.v1.Protection
-	(*KeyringRequest)(nil),           // 50: risknet.v1.KeyringRequest
-	(*KeyringResponse)(nil),          // 51: risknet.v1.KeyringResponse
-	(*TokenKey)(nil),                 // 52: risknet.v1.TokenKey
-	(*Override)(nil),                 // 53: risknet.v1.Override
-	(*OverrideBatch)(nil),            // 54: risknet.v1.OverrideBatch
-	(*OverrideBatchResponse)(nil),    // 55: risknet.v1.OverrideBatchResponse
-	(*OverridesRequest)(nil),         // 56: risknet.v1.OverridesRequest
-	(*OverridesResponse)(nil),        // 57: risknet.v1.OverridesResponse
-	(*NodeStatusRequest)(nil),        // 58: risknet.v1.NodeStatusRequest
-	(*NodeStatusResponse)(nil),       // 59: risknet.v1.NodeStatusResponse
-	(*StatusRequest)(nil),            // 60: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 61: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 62: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 63: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 64: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 65: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 66: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 67: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 68: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 69: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 70: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 71: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 72: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 73: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 74: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 75: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 76: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 77: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 78: risknet.v1.CosignResponse
-	(*Head)(nil),                     // 79: risknet.v1.Head
-	(*Scope)(nil),                    // 80: risknet.v1.Scope
-	(*Exit)(nil),                     // 81: risknet.v1.Exit
-	(*Taken)(nil),                    // 82: risknet.v1.Taken
+	(*CompareReportsRequest)(nil),    // 21: risknet.v1.CompareReportsRequest
+	(*CompareReportsResponse)(nil),   // 22: risknet.v1.CompareReportsResponse
+	(*ReportMatch)(nil),              // 23: risknet.v1.ReportMatch
+	(*FindListingsRequest)(nil),      // 24: risknet.v1.FindListingsRequest
+	(*FindListingsResponse)(nil),     // 25: risknet.v1.FindListingsResponse
+	(*ListChangesRequest)(nil),       // 26: risknet.v1.ListChangesRequest
+	(*ListChangesResponse)(nil),      // 27: risknet.v1.ListChangesResponse
+	(*ListingChange)(nil),            // 28: risknet.v1.ListingChange
+	(*RuleSetsRequest)(nil),          // 29: risknet.v1.RuleSetsRequest
+	(*RuleSetsResponse)(nil),         // 30: risknet.v1.RuleSetsResponse
+	(*StagedRules)(nil),              // 31: risknet.v1.StagedRules
+	(*RuleOff)(nil),                  // 32: risknet.v1.RuleOff
+	(*RuleSet)(nil),                  // 33: risknet.v1.RuleSet
+	(*RuleSourceRequest)(nil),        // 34: risknet.v1.RuleSourceRequest
+	(*RuleSourceResponse)(nil),       // 35: risknet.v1.RuleSourceResponse
+	(*InstitutionsRequest)(nil),      // 36: risknet.v1.InstitutionsRequest
+	(*InstitutionsResponse)(nil),     // 37: risknet.v1.InstitutionsResponse
+	(*Institution)(nil),              // 38: risknet.v1.Institution
+	(*AuthorKey)(nil),                // 39: risknet.v1.AuthorKey
+	(*PolicyRequest)(nil),            // 40: risknet.v1.PolicyRequest
+	(*PolicyResponse)(nil),           // 41: risknet.v1.PolicyResponse
+	(*LivesRequest)(nil),             // 42: risknet.v1.LivesRequest
+	(*LivesResponse)(nil),            // 43: risknet.v1.LivesResponse
+	(*Life)(nil),                     // 44: risknet.v1.Life
+	(*InstitutionCodesRequest)(nil),  // 45: risknet.v1.InstitutionCodesRequest
+	(*InstitutionCodesResponse)(nil), // 46: risknet.v1.InstitutionCodesResponse
+	(*InstitutionCodes)(nil),         // 47: risknet.v1.InstitutionCodes
+	(*InstitutionCode)(nil),          // 48: risknet.v1.InstitutionCode
+	(*InstitutionName)(nil),          // 49: risknet.v1.InstitutionName
+	(*ProtectionsRequest)(nil),       // 50: risknet.v1.ProtectionsRequest
+	(*ProtectionsResponse)(nil),      // 51: risknet.v1.ProtectionsResponse
+	(*Protection)(nil),               // 52: risknet.v1.Protection
+	(*KeyringRequest)(nil),           // 53: risknet.v1.KeyringRequest
+	(*KeyringResponse)(nil),          // 54: risknet.v1.KeyringResponse
+	(*TokenKey)(nil),                 // 55: risknet.v1.TokenKey
+	(*Override)(nil),                 // 56: risknet.v1.Override
+	(*OverrideBatch)(nil),            // 57: risknet.v1.OverrideBatch
+	(*OverrideBatchResponse)(nil),    // 58: risknet.v1.OverrideBatchResponse
+	(*OverridesRequest)(nil),         // 59: risknet.v1.OverridesRequest
+	(*OverridesResponse)(nil),        // 60: risknet.v1.OverridesResponse
+	(*NodeStatusRequest)(nil),        // 61: risknet.v1.NodeStatusRequest
+	(*NodeStatusResponse)(nil),       // 62: risknet.v1.NodeStatusResponse
+	(*StatusRequest)(nil),            // 63: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 64: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 65: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 66: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 67: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 68: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 69: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 70: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 71: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 72: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 73: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 74: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 75: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 76: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 77: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 78: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 79: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 80: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 81: risknet.v1.CosignResponse
+	(*Head)(nil),                     // 82: risknet.v1.Head
+	(*Scope)(nil),                    // 83: risknet.v1.Scope
+	(*Exit)(nil),                     // 84: risknet.v1.Exit
+	(*Taken)(nil),                    // 85: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	79, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	82, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	79, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	82, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	79, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	80, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	82, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	83, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	81, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	82, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	84, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	85, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
-	16, // 15: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	79, // 16: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
-	25, // 17: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
-	30, // 18: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
-	29, // 19: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
-	28, // 20: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
-	30, // 21: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
-	35, // 22: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
-	36, // 23: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
-	41, // 24: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
-	44, // 25: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
-	45, // 26: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
-	46, // 27: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	79, // 28: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
-	49, // 29: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	80, // 30: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
-	52, // 31: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	80, // 32: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	44, // 33: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 34: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	80, // 35: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	53, // 36: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	53, // 37: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	62, // 38: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	73, // 39: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	75, // 40: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	76, // 41: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	80, // 42: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	80, // 43: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 44: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 45: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 46: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 47: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 48: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	21, // 49: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	23, // 50: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	26, // 51: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	31, // 52: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	33, // 53: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	37, // 54: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	39, // 55: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	47, // 56: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	42, // 57: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 58: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	50, // 59: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	53, // 60: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	53, // 61: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	56, // 62: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	56, // 63: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	73, // 64: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	54, // 65: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	54, // 66: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	58, // 67: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	60, // 68: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	65, // 69: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	67, // 70: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 71: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	63, // 72: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	69, // 73: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	71, // 74: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	77, // 75: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	73, // 76: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	74, // 77: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 78: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 79: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 80: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 81: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 82: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	22, // 83: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	24, // 84: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	27, // 85: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	32, // 86: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	34, // 87: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	38, // 88: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	40, // 89: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	48, // 90: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	43, // 91: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 92: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	51, // 93: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	57, // 94: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	57, // 95: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	57, // 96: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	57, // 97: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	75, // 98: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	55, // 99: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	55, // 100: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	59, // 101: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	61, // 102: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	66, // 103: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	68, // 104: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 105: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	64, // 106: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	70, // 107: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	72, // 108: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	78, // 109: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	75, // 110: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	75, // 111: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	78, // [78:112] is the sub-list for method output_type
-	44, // [44:78] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
+	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
+	82, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
+	33, // 19: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
+	32, // 20: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
+	31, // 21: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
+	33, // 22: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
+	38, // 23: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
+	39, // 24: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
+	44, // 25: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
+	47, // 26: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
+	48, // 27: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
+	49, // 28: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
+	82, // 29: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	52, // 30: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
+	83, // 31: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	55, // 32: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
+	83, // 33: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	47, // 34: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14, // 35: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	83, // 36: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	56, // 37: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	56, // 38: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	65, // 39: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	76, // 40: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	78, // 41: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	79, // 42: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	83, // 43: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	83, // 44: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 45: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 46: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 47: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 48: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 49: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 50: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 51: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	21, // 52: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	29, // 53: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	34, // 54: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	36, // 55: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	40, // 56: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	42, // 57: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	50, // 58: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	45, // 59: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 60: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	53, // 61: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	56, // 62: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	56, // 63: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	59, // 64: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	59, // 65: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	76, // 66: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	57, // 67: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	57, // 68: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	61, // 69: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	63, // 70: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	68, // 71: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	70, // 72: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 73: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	66, // 74: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	72, // 75: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	74, // 76: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	80, // 77: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	76, // 78: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	77, // 79: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 80: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 81: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 82: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 83: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 84: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 85: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 86: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	22, // 87: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	30, // 88: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	35, // 89: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	37, // 90: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	41, // 91: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	43, // 92: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	51, // 93: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	46, // 94: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 95: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	54, // 96: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	60, // 97: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	60, // 98: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	60, // 99: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	60, // 100: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	78, // 101: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	58, // 102: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	58, // 103: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	62, // 104: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	64, // 105: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	69, // 106: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	71, // 107: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 108: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	67, // 109: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	73, // 110: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	75, // 111: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	81, // 112: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	78, // 113: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	78, // 114: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	80, // [80:115] is the sub-list for method output_type
+	45, // [45:80] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -6366,16 +6565,16 @@ func file_risknet_v1_network_proto_init() {
 	}
 	file_risknet_v1_common_proto_init()
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[21].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[59].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[62].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   79,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -178,6 +178,7 @@ const (
 	Registry_ExportListings_FullMethodName   = "/risknet.v1.Registry/ExportListings"
 	Registry_FindListings_FullMethodName     = "/risknet.v1.Registry/FindListings"
 	Registry_ListChanges_FullMethodName      = "/risknet.v1.Registry/ListChanges"
+	Registry_CompareReports_FullMethodName   = "/risknet.v1.Registry/CompareReports"
 	Registry_RuleSets_FullMethodName         = "/risknet.v1.Registry/RuleSets"
 	Registry_RuleSource_FullMethodName       = "/risknet.v1.Registry/RuleSource"
 	Registry_Institutions_FullMethodName     = "/risknet.v1.Registry/Institutions"
@@ -203,6 +204,9 @@ type RegistryClient interface {
 	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
 	// part of the ledger, in the order of its commands. A listing comes once for each change.
 	ListChanges(ctx context.Context, in *ListChangesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListChangesResponse], error)
+	// CompareReports finds the listings that already have the content of some reports. It changes
+	// nothing. An import then extends these listings, and does not send the reports.
+	CompareReports(ctx context.Context, in *CompareReportsRequest, opts ...grpc.CallOption) (*CompareReportsResponse, error)
 	RuleSets(ctx context.Context, in *RuleSetsRequest, opts ...grpc.CallOption) (*RuleSetsResponse, error)
 	RuleSource(ctx context.Context, in *RuleSourceRequest, opts ...grpc.CallOption) (*RuleSourceResponse, error)
 	Institutions(ctx context.Context, in *InstitutionsRequest, opts ...grpc.CallOption) (*InstitutionsResponse, error)
@@ -294,6 +298,16 @@ func (c *registryClient) ListChanges(ctx context.Context, in *ListChangesRequest
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Registry_ListChangesClient = grpc.ServerStreamingClient[ListChangesResponse]
+
+func (c *registryClient) CompareReports(ctx context.Context, in *CompareReportsRequest, opts ...grpc.CallOption) (*CompareReportsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CompareReportsResponse)
+	err := c.cc.Invoke(ctx, Registry_CompareReports_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *registryClient) RuleSets(ctx context.Context, in *RuleSetsRequest, opts ...grpc.CallOption) (*RuleSetsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -390,6 +404,9 @@ type RegistryServer interface {
 	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
 	// part of the ledger, in the order of its commands. A listing comes once for each change.
 	ListChanges(*ListChangesRequest, grpc.ServerStreamingServer[ListChangesResponse]) error
+	// CompareReports finds the listings that already have the content of some reports. It changes
+	// nothing. An import then extends these listings, and does not send the reports.
+	CompareReports(context.Context, *CompareReportsRequest) (*CompareReportsResponse, error)
 	RuleSets(context.Context, *RuleSetsRequest) (*RuleSetsResponse, error)
 	RuleSource(context.Context, *RuleSourceRequest) (*RuleSourceResponse, error)
 	Institutions(context.Context, *InstitutionsRequest) (*InstitutionsResponse, error)
@@ -428,6 +445,9 @@ func (UnimplementedRegistryServer) FindListings(context.Context, *FindListingsRe
 }
 func (UnimplementedRegistryServer) ListChanges(*ListChangesRequest, grpc.ServerStreamingServer[ListChangesResponse]) error {
 	return status.Error(codes.Unimplemented, "method ListChanges not implemented")
+}
+func (UnimplementedRegistryServer) CompareReports(context.Context, *CompareReportsRequest) (*CompareReportsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CompareReports not implemented")
 }
 func (UnimplementedRegistryServer) RuleSets(context.Context, *RuleSetsRequest) (*RuleSetsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RuleSets not implemented")
@@ -549,6 +569,24 @@ func _Registry_ListChanges_Handler(srv interface{}, stream grpc.ServerStream) er
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Registry_ListChangesServer = grpc.ServerStreamingServer[ListChangesResponse]
+
+func _Registry_CompareReports_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CompareReportsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RegistryServer).CompareReports(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Registry_CompareReports_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RegistryServer).CompareReports(ctx, req.(*CompareReportsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Registry_RuleSets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RuleSetsRequest)
@@ -712,6 +750,10 @@ var Registry_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FindListings",
 			Handler:    _Registry_FindListings_Handler,
+		},
+		{
+			MethodName: "CompareReports",
+			Handler:    _Registry_CompareReports_Handler,
 		},
 		{
 			MethodName: "RuleSets",

@@ -29,6 +29,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Registry/ExportListings":   institutions,
 	"/risknet.v1.Registry/FindListings":     institutions,
 	"/risknet.v1.Registry/ListChanges":      institutions,
+	"/risknet.v1.Registry/CompareReports":   institutions,
 	"/risknet.v1.Registry/Protections":      institutions,
 	"/risknet.v1.Registry/RuleSets":         withOperators,
 	"/risknet.v1.Registry/RuleSource":       withOperators,

@@ -150,6 +150,10 @@ func (d *departures) recordLeaf(index uint64, data []byte) error {
 		d.openedAt[p.Epoch] = index
 	case *risk.RevokeCertificate:
 		d.lastRevocation = index
+	case *risk.Extend:
+		if slices.ContainsFunc(leaf.Outcomes, func(o risk.Outcome) bool { return o.Status != risk.Refused }) {
+			d.lastExpiry[command.Author] = max(d.lastExpiry[command.Author], p.Expiry)
+		}
 	case *risk.Listings:
 		for i, item := range command.Items {
 			if item.Op == risk.ItemPublish && leaf.Outcomes[i].Status != risk.Refused {

@@ -130,8 +130,14 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 		return nil, err
 	}
 	command, err := risk.DecodeCommand(leaf.Header)
-	if err != nil || command.Params.Kind() != risk.KindListings {
+	if err != nil {
 		return nil, err
+	}
+	if p, isExtend := command.Params.(*risk.Extend); isExtend && command.Author == reader.reporter && reader.req.Again {
+		return reader.readExtension(index, leaf, p)
+	}
+	if command.Params.Kind() != risk.KindListings {
+		return nil, nil
 	}
 	if command.Author != reader.reporter {
 		if index < reader.to && slices.ContainsFunc(leaf.Outcomes, func(o risk.Outcome) bool { return o.Status == risk.Created || o.Status == risk.Revised }) {
@@ -141,14 +147,14 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 	}
 	part := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Source: sourceMark(command)}
 	if index >= reader.to {
-		part.Changes = reader.repeatedListings(leaf)
+		part.Changes = reader.repeatedListings(leaf.Outcomes)
 		return part, nil
 	}
 	if part.Changes, err = reader.findChanges(index, leaf, command); err != nil {
 		return nil, err
 	}
 	if reader.req.Again {
-		part.Changes = append(part.Changes, reader.repeatedListings(leaf)...)
+		part.Changes = append(part.Changes, reader.repeatedListings(leaf.Outcomes)...)
 	}
 	if len(part.Changes) == 0 {
 		return nil, nil

@@ -19,8 +19,8 @@ type undoFacts struct {
 
 // repeatedListings returns the listings that a command has reported again without a change, if they were
 // made or changed in the range.
-func (reader *changeReader) repeatedListings(leaf *risk.Leaf) (changes []*apiv1.ListingChange) {
-	for _, outcome := range leaf.Outcomes {
+func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes []*apiv1.ListingChange) {
+	for _, outcome := range outcomes {
 		if outcome.Status != risk.Unchanged && outcome.Status != risk.Extended {
 			continue
 		}
@@ -29,6 +29,23 @@ func (reader *changeReader) repeatedListings(leaf *risk.Leaf) (changes []*apiv1.
 		}
 	}
 	return changes
+}
+
+// readExtension returns the listings of the range that an extension has reported again, or nil if there are none.
+// The command does not name its source, so the source is read from a listing.
+func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, p *risk.Extend) (*apiv1.ListChangesResponse, error) {
+	part := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(p, leaf.Outcomes))}
+	if len(part.Changes) == 0 {
+		return nil, nil
+	}
+	listings, err := reader.store.ListingRecords(p.Listings[:1])
+	if err != nil {
+		return nil, err
+	}
+	if l := listings[0]; l != nil {
+		part.Source = markOf(l.Item.Origin)
+	}
+	return part, nil
 }
 
 // recordForUndo records a listing as older if it was made before the range. Otherwise it adds the effect that an undo
@@ -62,8 +79,12 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 func sourceMark(command *risk.Command) string {
 	for _, item := range command.Items {
 		if item.Op == risk.ItemPublish {
-			return item.Origin.Kind.String() + " " + hex.EncodeToString(item.Origin.Ref[:])
+			return markOf(item.Origin)
 		}
 	}
 	return ""
+}
+
+func markOf(origin risk.Origin) string {
+	return origin.Kind.String() + " " + hex.EncodeToString(origin.Ref[:])
 }

@@ -1,0 +1,308 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
+)
+
+// nightlyImport is the result of an import. The rejects and the exceptions are sorted.
+type nightlyImport struct {
+	client.ImportResult
+	rejects, exceptions []string
+	err                 error
+}
+
+// importNightly imports the rows of a table with --sync and --here. If comparer is nil, every record is sent.
+func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer, rows []string) (got nightlyImport) {
+	t.Helper()
+	report := client.NewReport(0, time.Now())
+	reader, err := report.OpenRows(strings.NewReader("device,email,level,expires\n"+strings.Join(rows, "\n")), time.Now(), client.RowOptions{Format: client.FormatCSV})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var mu sync.Mutex
+	exceptions := map[string]int64{}
+	im := &client.Importer{Template: report, Keys: testKeyring(t, 1), To: n.author(), Comparer: comparer, Reporter: n.reporter, InFlight: 1,
+		Cases: true, Source: "nightly", Standing: n, Sync: true, Anyway: true,
+		Reject: func(r client.Reject) error {
+			got.rejects = append(got.rejects, fmt.Sprint(r))
+			return nil
+		},
+		Own: &client.OwnExceptions{Advice: risk.Deny, To: func(_ context.Context, list []*apiv1.Override) (int, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			for _, o := range list {
+				exceptions[fmt.Sprintf("%s %x %s", o.Kind, o.Tokens[0].Token, o.Comment)] = o.ExpiresAtMs
+			}
+			return len(list), nil
+		}}}
+	got.ImportResult, got.err = im.Run(t.Context(), reader)
+	for subject, expiry := range exceptions {
+		got.exceptions = append(got.exceptions, fmt.Sprint(subject, " ", expiry))
+	}
+	slices.Sort(got.rejects)
+	slices.Sort(got.exceptions)
+	return got
+}
+
+func (i nightlyImport) counts() string {
+	return fmt.Sprintf("read %d accepted %d unchanged %d revised %d extended %d rejected %d lifted %d suspended %d here %d, %v",
+		i.Read, i.Accepted, i.Unchanged, i.Revised, i.Extended, i.Rejected, i.Lifted, i.Suspended, i.Own, i.err)
+}
+
+func deviceRow(number int) string { return fmt.Sprintf("device-%d,,,", number) }
+func caseRow(number int) string {
+	return fmt.Sprintf("device-%d,person%[1]d@fraud.example.com,,", number)
+}
+
+func makeRows(count int, row func(int) string) (rows []string) {
+	for i := range count {
+		rows = append(rows, row(i))
+	}
+	return rows
+}
+
+// describeListings maps a description of each listing to its id. The description has no ids, because they depend on
+// the order of the commands.
+func (n *fakeNetwork) describeListings(t *testing.T) (descriptions []string, ids map[string]risk.ListingID) {
+	t.Helper()
+	ids = map[string]risk.ListingID{}
+	for key, id := range n.links {
+		l, err := risk.LoadListing(n, id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var members []string
+		for i := 0; l.Case != nil && i < len(l.Case.Members); i++ {
+			member, err := risk.LoadListing(n, l.Case.Members[i].Listing)
+			if err != nil {
+				t.Fatal(err)
+			}
+			members = append(members, fmt.Sprintf("%x", n.bodies[member.Rev].Data))
+		}
+		slices.Sort(members)
+		text := fmt.Sprintf("%x %s level %d until %d source %d changed %d revisions %d %x %x", key.Token, l.State, l.Item.Level,
+			l.Item.Expiry, l.Item.SourceDate, l.ChangedAt, l.Revisions, n.bodies[l.Rev].Data, members)
+		descriptions, ids[text] = append(descriptions, text), id
+	}
+	slices.Sort(descriptions)
+	return descriptions, ids
+}
+
+// changeListing lifts or suspends a listing. The network may refuse that.
+func (n *fakeNetwork) changeListing(t *testing.T, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
+	t.Helper()
+	body := risk.NewBody(nil)
+	if _, err := n.author().Do(t.Context(), &risk.Listings{}, []risk.Item{{Op: op, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
+	const records, nights = 3000, 4
+	for _, c := range []struct {
+		name     string
+		row      func(int) string
+		replaced int     // records that leave the list each night, and new ones
+		limit    float64 // bytes for each record and night
+	}{
+		{"unchanged", deviceRow, 0, 1},
+		{"cases of two identifiers", caseRow, 0, 2},
+		{"one in a hundred is replaced", deviceRow, records / 100, 2.7},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			atNoon(t, func(t *testing.T) {
+				n, rows, random := newNetwork(t), makeRows(records, c.row), rand.New(rand.NewPCG(1, 2))
+				importNightly(t, n, n.comparer(), rows)
+				before := n.leafBytes
+				for night := 1; night <= nights; night++ {
+					time.Sleep(day)
+					for i := range c.replaced {
+						rows[i] = c.row(night*records + i)
+					}
+					random.Shuffle(records, func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
+					if got := importNightly(t, n, n.comparer(), rows); got.err != nil || got.Extended != records-c.replaced || got.Accepted != c.replaced || got.Lifted != c.replaced {
+						t.Fatalf("night %d: %s", night, got.counts())
+					}
+				}
+				bytes := float64(n.leafBytes-before) / records / nights
+				t.Logf("%.2f bytes for each record and night: %.2f GB a year for a million records", bytes, bytes*365/1000)
+				if bytes > c.limit {
+					t.Errorf("the ledger grows by %.2f bytes for each record and night, want at most %.1f", bytes, c.limit)
+				}
+			})
+		})
+	}
+}
+
+// drawRow returns a record about one of a few subjects, so that records repeat, contradict and overlap each other.
+func drawRow(random *rand.Rand) string {
+	device, email := fmt.Sprint("device-", random.IntN(1500)), fmt.Sprintf("person%d@fraud.example.com", random.IntN(600))
+	switch random.IntN(10) {
+	case 0, 1, 2, 3, 4:
+		email = ""
+	case 5:
+		device = ""
+	}
+	level, expires := []string{"1", "9"}, []string{"2d", "90d"}
+	pick := func(values []string) string { return append(values, "")[min(random.IntN(30), len(values))] }
+	return strings.Join([]string{device, email, pick(level), pick(expires)}, ",")
+}
+
+func TestExtensionsGiveTheSameListingsAsReports(t *testing.T) {
+	for seed := range uint64(4) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			if seed%2 == 1 {
+				client.LimitWaitingItems(t, 300)
+			}
+			atNoon(t, func(t *testing.T) { compareRandomNights(t, rand.New(rand.NewPCG(seed, 47)), seed%2 == 1) })
+		})
+	}
+}
+
+func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
+	extending, reporting := newNetwork(t), newNetwork(t)
+	rows := makeRows(700, func(int) string { return drawRow(random) })
+	if isLong { // longer than the comparisons in flight, so that records are sent before the list ends
+		rows = append(rows, makeRows(2200, func(i int) string { return deviceRow(2000 + i) })...)
+	}
+	for night := range 6 {
+		time.Sleep([]time.Duration{time.Hour, day, day, 3 * day}[random.IntN(4)])
+		for range 30 {
+			rows[random.IntN(len(rows))] = drawRow(random)
+		}
+		random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
+		got, want := importNightly(t, extending, extending.comparer(), rows), importNightly(t, reporting, nil, rows)
+		if got.counts() != want.counts() || !slices.Equal(got.rejects, want.rejects) || !slices.Equal(got.exceptions, want.exceptions) {
+			t.Fatalf("night %d: the counts, the rejects or the exceptions differ:\n got %s\nwant %s", night, got.counts(), want.counts())
+		}
+		gotListings, gotIDs := extending.describeListings(t)
+		wantListings, wantIDs := reporting.describeListings(t)
+		if !slices.Equal(gotListings, wantListings) {
+			t.Fatalf("night %d: the listings differ", night)
+		}
+		time.Sleep(time.Minute)
+		for range 10 {
+			listing, op := gotListings[random.IntN(len(gotListings))], []risk.ItemOp{risk.ItemSuspend, risk.ItemLift}[random.IntN(2)]
+			reason := []risk.LiftReason{risk.LiftWithdrawn, risk.LiftError, risk.LiftAlone}[random.IntN(3)]
+			extending.changeListing(t, op, reason, gotIDs[listing])
+			reporting.changeListing(t, op, reason, wantIDs[listing])
+		}
+	}
+	if extending.leafBytes > reporting.leafBytes*9/10 {
+		t.Errorf("the ledgers have %d and %d bytes, so hardly a listing was extended", extending.leafBytes, reporting.leafBytes)
+	}
+}
+
+type comparerFunc func(context.Context, *risk.Comparison) (risk.Compared, error)
+
+func (f comparerFunc) CompareReports(ctx context.Context, c *risk.Comparison) (risk.Compared, error) {
+	return f(ctx, c)
+}
+
+func (n *fakeNetwork) comparer() client.ReportComparer { return comparerFunc(n.compareReports) }
+
+func TestListingThatChangesAfterTheComparisonIsReported(t *testing.T) {
+	atNoon(t, func(t *testing.T) {
+		n, rows := newNetwork(t), makeRows(600, deviceRow)
+		first := importNightly(t, n, n.comparer(), rows).From
+		time.Sleep(day)
+		got := importNightly(t, n, comparerFunc(func(ctx context.Context, c *risk.Comparison) (risk.Compared, error) {
+			result, err := n.compareReports(ctx, c)
+			if len(c.Items) == risk.MaxItems {
+				n.changeListing(t, risk.ItemLift, risk.LiftWithdrawn, risk.ListingID{Leaf: first, Item: 3})
+				n.changeListing(t, risk.ItemLift, risk.LiftError, risk.ListingID{Leaf: first, Item: 5})
+				n.changeListing(t, risk.ItemSuspend, 0, risk.ListingID{Leaf: first, Item: 7})
+			}
+			return result, err
+		}), rows)
+		want := "read 600 accepted 1 unchanged 0 revised 0 extended 598 rejected 1 lifted 0 suspended 1 here 599, <nil>"
+		if got.counts() != want || len(got.rejects) != 1 || !strings.HasPrefix(got.rejects[0], "{7 ") || !strings.Contains(got.rejects[0], rows[5]) {
+			t.Errorf("%s, with the rejects %q; want %s, and line 7 with its text", got.counts(), got.rejects, want)
+		}
+	})
+}
+
+func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
+	for _, c := range []struct {
+		name                     string
+		records                  int
+		isNodeOlder, hasNoTmpDir bool
+	}{
+		{name: "a short list", records: risk.MaxItems - 1},
+		{name: "the node cannot compare", records: 600, isNodeOlder: true},
+		{name: "no temporary file can be made", records: 600, hasNoTmpDir: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if c.hasNoTmpDir {
+				t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
+			}
+			atNoon(t, func(t *testing.T) {
+				n, rows := newNetwork(t), makeRows(c.records, deviceRow)
+				importNightly(t, n, n.comparer(), rows)
+				time.Sleep(day)
+				before, comparer := n.leafBytes, n.comparer()
+				if c.isNodeOlder {
+					comparer = comparerFunc(func(context.Context, *risk.Comparison) (risk.Compared, error) {
+						return risk.Compared{}, errors.New("unknown method")
+					})
+				}
+				if got := importNightly(t, n, comparer, rows); got.err != nil || got.Extended != c.records || n.leafBytes-before < 84*c.records {
+					t.Errorf("%s, with %d bytes of leaves; want a report for each record", got.counts(), n.leafBytes-before)
+				}
+			})
+		})
+	}
+}
+
+func TestFailedExtensionEndsTheImportAndLeavesNoFile(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	atNoon(t, func(t *testing.T) {
+		n, rows := newNetwork(t), makeRows(600, deviceRow)
+		importNightly(t, n, n.comparer(), rows)
+		time.Sleep(day)
+		failure := errors.New("the node has failed")
+		n.fail = func(int) error { return failure }
+		got := importNightly(t, n, n.comparer(), rows)
+		if files, err := os.ReadDir(dir); !errors.Is(got.err, failure) || got.Extended+got.Lifted > 0 || len(files) > 0 || err != nil {
+			t.Errorf("%s; the temporary files are %v, %v", got.counts(), files, err)
+		}
+		n.fail = nil
+		if got := importNightly(t, n, n.comparer(), rows); got.err != nil || got.Extended != len(rows) {
+			t.Errorf("the same import again: %s", got.counts())
+		}
+	})
+}
+
+func TestRepublishExtendsTheListingsThatWereNotLost(t *testing.T) {
+	atNoon(t, func(t *testing.T) {
+		n := newNetwork(t)
+		kept := risk.ListingID{Leaf: importNightly(t, n, nil, makeRows(1, deviceRow)).From}
+		time.Sleep(day)
+		now, lostLeaf := time.Now().UnixMilli(), n.leaves
+		p := &risk.Extend{Size: lostLeaf + 1, Time: now, Expiry: now + 60*day.Milliseconds(), SourceDate: now, Listings: []risk.ListingID{kept, {Leaf: lostLeaf}}}
+		signed, err := n.author().Sign(p, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := client.Republish(t.Context(), n.author(), []client.LostCommand{{Leaf: lostLeaf, Signed: signed}})
+		l, loadErr := risk.LoadListing(n, kept)
+		if err != nil || loadErr != nil || got != (client.RepublishResult{Accepted: 1, NotSendable: 1}) || l.Item.Expiry != p.Expiry {
+			t.Errorf("%+v, %v; the listing is %+v, %v", got, err, l, loadErr)
+		}
+	})
+}

@@ -1,0 +1,128 @@
+package client
+
+import (
+	"bufio"
+	"compress/flate"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/gob"
+	"io"
+	"math"
+	"os"
+
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+)
+
+// waitingRecord is a record of an import that has been read, but not sent.
+type waitingRecord struct {
+	Line  int
+	Text  string
+	Parts []byte // its items and bodies, encoded as a [risk.Comparison]
+}
+
+// waitingRecords keeps records in a temporary file, because a long list does not fit into memory. The records
+// have raw identifiers, for the file of rejects. So the file is encrypted with a key that only this process has.
+type waitingRecords struct {
+	file       *os.File
+	key        cipher.Block
+	buffer     *bufio.Writer
+	compressor *flate.Writer
+	encoder    *gob.Encoder
+	count      int
+}
+
+func newWaitingRecords() (w *waitingRecords, err error) {
+	w = &waitingRecords{}
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails
+	if w.key, err = aes.NewCipher(secret); err != nil {
+		return nil, err
+	}
+	if w.file, err = os.CreateTemp("", "risknet-import-"); err != nil {
+		return nil, err
+	}
+	_ = os.Remove(w.file.Name()) // so a crash leaves no file; on Windows only close can remove it
+	w.buffer = bufio.NewWriterSize(cipher.StreamWriter{S: w.newStream(), W: w.file}, 64<<10)
+	w.compressor, _ = flate.NewWriter(w.buffer, flate.BestSpeed) // fails only for a wrong level
+	w.encoder = gob.NewEncoder(w.compressor)
+	return w, nil
+}
+
+// newStream returns the key stream from the start of the file. Each file has its own key and is written once, so
+// the counter can begin with zero.
+func (w *waitingRecords) newStream() cipher.Stream {
+	return cipher.NewCTR(w.key, make([]byte, aes.BlockSize))
+}
+
+// add appends a record. It leaves out salts and commitments, because they cannot be compressed.
+func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
+	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
+	for i := range parts.Items {
+		parts.Items[i].Commitment = risk.Hash{}
+	}
+	w.count++
+	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, Parts: parts.Encode()})
+}
+
+// finish writes the rest of the file. No record can be added afterwards.
+func (w *waitingRecords) finish() error {
+	if err := w.compressor.Close(); err != nil {
+		return err
+	}
+	return w.buffer.Flush()
+}
+
+// visit calls each for the wanted records, in their order. The first record has the number zero. Call finish before.
+func (w *waitingRecords) visit(isWanted func(number int) bool, each func(Row, []casePart) error) error {
+	in := cipher.StreamReader{S: w.newStream(), R: io.NewSectionReader(w.file, 0, math.MaxInt64)}
+	decoder := gob.NewDecoder(flate.NewReader(in))
+	for number := range w.count {
+		var record waitingRecord
+		if err := decoder.Decode(&record); err != nil {
+			return temporaryFileError(err)
+		}
+		if !isWanted(number) {
+			continue
+		}
+		parts, err := record.decodeParts()
+		if err != nil {
+			return temporaryFileError(err)
+		}
+		if err := each(Row{Line: record.Line, Text: record.Text}, parts); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// decodeParts returns the key, the item and the body of each identifier. The bodies have new salts.
+func (r *waitingRecord) decodeParts() ([]casePart, error) {
+	decoded, err := risk.DecodeComparison(r.Parts)
+	if err != nil {
+		return nil, err
+	}
+	parts := make([]casePart, len(decoded.Items))
+	for i, own := range decoded.Items {
+		p := &parts[i]
+		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // only the first item is encoded in full
+		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = own.Op, own.Kind, own.Scope, p.body.Commit()
+		content, err := risk.DecodeListingBody(p.body.Data)
+		if err != nil {
+			return nil, err
+		}
+		p.key = listingKey{p.item.Kind, content.Token, p.item.List, p.item.Code, p.item.Origin}
+	}
+	return parts, nil
+}
+
+func (w *waitingRecords) close() {
+	_ = w.file.Close()
+	_ = os.Remove(w.file.Name())
+}
+
+func temporaryFileError(err error) error {
+	return bilingual.Errorf("导入所用的临时文件出错：%v；请释放空间，或用 TMPDIR 指定其他目录",
+		"import: its temporary file has failed: %w; free some space, or name another directory in TMPDIR", err)
+}

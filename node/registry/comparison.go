@@ -1,0 +1,29 @@
+package registry
+
+import (
+	"context"
+
+	"google.golang.org/grpc/codes"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
+)
+
+// CompareReports finds the listings that already have the content of some reports.
+func (s *Service) CompareReports(_ context.Context, req *apiv1.CompareReportsRequest) (*apiv1.CompareReportsResponse, error) {
+	comparison, err := risk.DecodeComparison(req.Comparison)
+	if err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, err)
+	}
+	result, err := s.store.CompareReports(comparison, s.Now().UnixMilli())
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	response := &apiv1.CompareReportsResponse{Size: result.Size, TimeMs: result.Time}
+	for _, m := range result.Matches {
+		response.Matches = append(response.Matches, &apiv1.ReportMatch{Index: uint32(m.Index), Leaf: m.Listing.Leaf, Item: uint32(m.Listing.Item), Extends: m.Extends})
+	}
+	return response, nil
+}

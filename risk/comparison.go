@@ -1,0 +1,124 @@
+package risk
+
+// Comparison asks which reports would only repeat the content of a listing. It is no command: one node
+// answers it from its own state, and nothing changes. The reporter can then send an [Extend] in place of
+// these reports.
+//
+//	reporter 16 | u16 n { item | u32 length | data of the body }
+type Comparison struct {
+	Reporter ID
+	// Items and Bodies are the same as in a [Listings] command. The bodies need no salt.
+	Items  []Item
+	Bodies []Body
+}
+
+// Match is a report whose listing, or whose case, has exactly the report's content and identifiers.
+type Match struct {
+	Index   int       // of the report's first item
+	Listing ListingID // the listing of that item
+	Extends bool      // the report's dates would extend the listing
+}
+
+// Compared is the answer to a [Comparison]. Size and Time describe the state that was compared; see
+// [Extend].
+type Compared struct {
+	Size    uint64
+	Time    int64
+	Matches []Match // in the order of the items
+}
+
+// Encode returns the bytes that [DecodeComparison] reads. There must be a body for each item.
+func (c *Comparison) Encode() []byte {
+	size := len(c.Reporter) + 2
+	for i := range c.Bodies {
+		size += itemBytes + 4 + len(c.Bodies[i].Data)
+	}
+	dst := putU16(append(make([]byte, 0, size), c.Reporter[:]...), uint16(len(c.Items)))
+	for i := range c.Items {
+		dst = putLong(c.Items[i].appendTo(dst), c.Bodies[i].Data)
+	}
+	return dst
+}
+
+// DecodeComparison decodes a comparison strictly. The bodies point into data.
+func DecodeComparison(data []byte) (*Comparison, error) {
+	r := readerOf("comparison", data)
+	c := &Comparison{Reporter: r.id()}
+	n := r.count(MaxItems, minItemBytes+4)
+	c.Items, c.Bodies = make([]Item, n), make([]Body, n)
+	for i := range n {
+		c.Items[i], c.Bodies[i].Data = readItem(r), r.long(MaxBodyBytes)
+	}
+	if err := r.done(); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// Run compares the reports with a state whose ledger has the given size, at the time at. It only reads the
+// state. It finds the listings with the same code as a command does, but compares each report by itself. A
+// report that the network would refuse has no match.
+func (c *Comparison) Run(st State, size uint64, at int64) (Compared, error) {
+	s := &step{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
+	if err := s.loadTime(at); err != nil || s.net == nil {
+		return Compared{}, err
+	}
+	if err := s.loadReportingState(c.Reporter); err != nil {
+		return Compared{}, err
+	}
+	result := Compared{Size: size, Time: s.clock.Time}
+	for i, n := 0, 0; i < len(c.Items); i += n {
+		if n = s.countReportItems(i); c.Items[i].Op != ItemPublish {
+			continue
+		}
+		l, err := s.findSameReport(i, n)
+		if _, isRefused := asRefusal(err); err != nil && !isRefused {
+			return Compared{}, err
+		}
+		if l != nil {
+			result.Matches = append(result.Matches, Match{Index: i, Listing: l.ID, Extends: l.extendedBy(&c.Items[i])})
+		}
+	}
+	return result, nil
+}
+
+// findSameReport returns the listing that has the content and the identifiers of the report with n items
+// from the index first on. It returns nil if there is none.
+func (s *step) findSameReport(first, n int) (*Listing, error) {
+	if n > 1 {
+		return s.findSameCase(ItemID{Leaf: s.leaf, Item: uint16(first)}, n)
+	}
+	item, body := &s.cmd.Items[first], s.entry.Signed.Bodies[first]
+	if err := s.validatePublication(item); err != nil {
+		return nil, err
+	}
+	key, err := s.readKey(item, body)
+	if err != nil {
+		return nil, err
+	}
+	l, _, err := s.findListingToContinue(key, item, body)
+	if err != nil || l == nil || len(l.members()) > 1 {
+		return nil, err
+	}
+	previous, err := s.effectiveBody(l.Listing)
+	if err != nil || !sameContent(&l.Item, previous.Data, item, body.Data) {
+		return nil, err
+	}
+	return l.Listing, nil
+}
+
+func (s *step) findSameCase(firstID ItemID, n int) (*Listing, error) {
+	parts, err := s.readParts(firstID, n)
+	if err == nil {
+		err = s.findCases(parts)
+	}
+	if err != nil || parts[0].current == nil || len(parts[0].current.members()) != n {
+		return nil, err
+	}
+	for i := range parts {
+		if isSame, err := s.hasSameContent(&parts[i], false); !isSame || !hasMember(parts[0].current.members(), parts[i].current.ID) {
+			return nil, err
+		}
+	}
+	return parts[0].current, nil
+}

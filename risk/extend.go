@@ -1,0 +1,176 @@
+package risk
+
+// Extend reports listings of the author again, with new dates and the same content. It has the same
+// effect as a publication of that content, but needs about one bit of the ledger for each listing.
+// The author finds the listings with a [Comparison].
+//
+//	u64 size | i64 time | i64 expiry | i64 source_date | u16 leaves { u64 leaf | u16 n | n bytes }
+//
+// The bytes have a bit for each item of the leaf, beginning with the highest bit of the first byte.
+// The leaves rise, and the last byte of each is not zero.
+//
+// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger leaves out the last
+// outcomes if they repeat the one before them; see [AllOutcomes].
+type Extend struct {
+	// Size and Time are the size of the ledger and the network's time when the author compared the
+	// listings. A listing is refused if its content may have changed since.
+	Size uint64
+	Time int64
+
+	Expiry, SourceDate int64
+	// Listings has at most [MaxItems] ids in rising order. One listing of a case extends the whole
+	// case.
+	Listings []ListingID
+}
+
+// Kind returns [KindExtend].
+func (*Extend) Kind() CommandKind { return KindExtend }
+
+func (p *Extend) appendTo(dst []byte) []byte {
+	dst = putI64(putI64(putI64(putU64(dst, p.Size), p.Time), p.Expiry), p.SourceDate)
+	var leaves []byte
+	count := uint16(0)
+	for rest := p.Listings; len(rest) > 0; count++ {
+		n := 1 // an id that is out of order begins another leaf, which read refuses
+		for n < len(rest) && rest[n].Leaf == rest[0].Leaf && rest[n].Item > rest[n-1].Item {
+			n++
+		}
+		bits := make([]byte, rest[n-1].Item/8+1)
+		for _, id := range rest[:n] {
+			bits[id.Item/8] |= 0x80 >> (id.Item % 8)
+		}
+		leaves = append(putU16(putU64(leaves, rest[0].Leaf), uint16(len(bits))), bits...)
+		rest = rest[n:]
+	}
+	return append(putU16(dst, count), leaves...)
+}
+
+func (p *Extend) read(r *reader) {
+	p.Size, p.Time, p.Expiry, p.SourceDate = r.u64(), r.i64(), r.i64(), r.i64()
+	p.Listings = []ListingID{}
+	for range r.count(MaxItems, 8+2+1) {
+		leaf := r.u64()
+		bits := r.take(r.count(MaxItems/8, 1))
+		if n := len(p.Listings); len(bits) == 0 || bits[len(bits)-1] == 0 || n > 0 && leaf <= p.Listings[n-1].Leaf {
+			r.fail("has listings that are not in rising order, or bytes without a listing")
+			return
+		}
+		for item := range uint16(len(bits) * 8) {
+			if bits[item/8]&(0x80>>(item%8)) != 0 {
+				p.Listings = append(p.Listings, ListingID{Leaf: leaf, Item: item})
+			}
+		}
+		if len(p.Listings) > MaxItems {
+			r.fail("names more than %d listings; send fewer in one command", MaxItems)
+			return
+		}
+	}
+}
+
+func (p *Extend) apply(s *step) error {
+	switch {
+	case len(p.Listings) == 0:
+		return refuse(BadField, "listings", "the command names no listing; give the ones to extend")
+	case p.Size > s.leaf || p.Time > s.now:
+		return refuse(BadField, "size", "the comparison is of a later state than the network has; compare the listings again")
+	}
+	if err := s.loadReportingState(s.cmd.Author); err != nil {
+		return err
+	}
+	outcomes, recorded := make([]Outcome, len(p.Listings)), AllOutcomes(p, s.recorded)
+	for i := range outcomes {
+		wasEpochClosed := i < len(recorded) && recorded[i].Refusal == EpochClosed
+		out, err := p.extendListing(s, i, wasEpochClosed)
+		if refusal, ok := asRefusal(err); ok {
+			out, err = Outcome{Status: Refused, Refusal: refusal}, nil
+		}
+		if err != nil {
+			return err
+		}
+		outcomes[i] = out
+	}
+	n := len(outcomes)
+	for n > 1 && outcomes[n-1].Status == outcomes[n-2].Status && outcomes[n-1].Refusal == outcomes[n-2].Refusal {
+		n--
+	}
+	s.outcomes = outcomes[:n]
+	return nil
+}
+
+// extendListing applies the dates to the listing with the index i. wasEpochClosed is true if a replay has
+// this refusal as the recorded outcome.
+func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, error) {
+	l, raw, err := s.loadTarget(p.Listings[i])
+	switch {
+	case err != nil:
+		return Outcome{}, err
+	case l.Reporter != s.cmd.Author:
+		return Outcome{}, refuse(NotPermitted, "listings", "only its reporter can extend a listing")
+	case l.StateAt(s.now).Terminal():
+		return Outcome{}, ended(l.ID)
+	case p.mayHaveChanged(l):
+		return Outcome{}, refuse(TooOld, "listings", "listing %s has changed since it was compared; report it again", l.ID)
+	}
+	item := l.Item
+	item.Expiry, item.SourceDate = p.Expiry, p.SourceDate
+	if err := s.validatePublication(&item); err != nil {
+		return Outcome{}, err
+	}
+	if err := s.validateEpochOf(l, wasEpochClosed); err != nil {
+		return Outcome{}, err
+	}
+	out := Outcome{Status: Unchanged, Target: l.ID}
+	if l.extendedBy(&item) {
+		out.Status = Extended
+		if err := s.extend(l, raw, &item); err != nil {
+			return Outcome{}, err
+		}
+	}
+	s.recordSuspended(l, ItemID{Leaf: s.leaf, Item: uint16(i)})
+	return out, nil
+}
+
+// mayHaveChanged reports whether the content of a listing may be newer than the comparison. The leaf of the
+// content is not enough, because an [Undo] brings older content back. But an undo counts as a revision.
+func (p *Extend) mayHaveChanged(l *Listing) bool {
+	return max(l.Rev.Leaf, l.Speaker().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
+}
+
+// validateEpochOf refuses a listing whose token key is not in use. The epoch is in the body. If a replay
+// lacks the body, wasClosed decides.
+func (s *step) validateEpochOf(l *Listing, wasClosed bool) error {
+	body, err := s.Body(l.Rev)
+	if err != nil {
+		return err
+	}
+	isClosed := wasClosed
+	if !body.Erased() {
+		var content ListingBody
+		if err := content.decode(body.Data); err != nil {
+			return err
+		}
+		isClosed = !s.isLive(content.Epoch)
+	}
+	if isClosed {
+		return refuse(EpochClosed, "epoch", "the token epoch of listing %s is not in use", l.ID)
+	}
+	return nil
+}
+
+// AllOutcomes returns the outcomes of a command, given the ones that its leaf or [Result] has. For an
+// [Extend] it adds the outcomes that were left out, so that there is one for each listing. The outcomes of
+// other commands are complete.
+func AllOutcomes(params Params, recorded []Outcome) []Outcome {
+	p, isExtend := params.(*Extend)
+	if !isExtend || len(recorded) == 0 || len(recorded) >= len(p.Listings) {
+		return recorded
+	}
+	all, last := append(make([]Outcome, 0, len(p.Listings)), recorded...), recorded[len(recorded)-1]
+	for _, id := range p.Listings[len(recorded):] {
+		if last.Status != Refused {
+			last.Target = id
+		}
+		all = append(all, last)
+	}
+	return all
+}
