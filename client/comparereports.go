@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"hash/maphash"
+	"sync"
 
 	"google.golang.org/grpc"
 
@@ -12,8 +13,8 @@ import (
 
 // Most records of a list are the same as the night before, and the ledger would keep 96 bytes for each of them. So
 // an import first asks a node which records have a listing with the same content. It collects the ids of these
-// listings, and extends them with [risk.Extend] commands when it has read the list. The ids are then sorted, so the
-// commands are short whatever the order of the list is.
+// listings, and extends them with [risk.Extend] commands. Scattered ids wait for the end of the list and are then
+// sorted, so the commands are short in any order of the list.
 //
 // From the first collected listing on, the other records wait too, and are sent after the extensions. There are two
 // reasons. A record must not overtake an earlier record about the same listing. And nodes recognise an import by
@@ -42,7 +43,10 @@ const (
 	minExtended = 32
 	// comparisonsInFlight is the number of comparisons that run while the import reads on.
 	comparisonsInFlight = 4
-	// maxDates is the largest number of different [extensionDates] among the waiting records.
+	// sampleEvery saves work for a new list. After so many commands without unchanged records, only one of so many is
+	// compared.
+	sampleEvery = 8
+	// maxDates is the largest number of different pairs of expiry and source date among the waiting records.
 	maxDates = 4096
 )
 
@@ -61,9 +65,10 @@ type comparedCommand struct {
 // comparisons is the part of [importRun] that compares commands before they are sent. Only the reading goroutine
 // uses it.
 type comparisons struct {
-	comparing   []*comparedCommand // in the order of the list
-	hasCompared bool
-	waiting     *waitingImport // nil if no record waits
+	comparing []*comparedCommand // in the order of the list
+	submitted int                // number of commands that were added to comparing
+	misses    int                // number of commands that were sent as reports since records last waited
+	waiting   *waitingImport     // nil if no record waits
 
 	// comparedSize and comparedTime describe the oldest state that was compared since waiting records were last sent.
 	// The size is zero before the first comparison.
@@ -78,13 +83,19 @@ type waitingImport struct {
 	// isSent has a value for each record. It is true if the record has to be sent as a report.
 	isSent []bool
 
+	// extensions has two elements for each pair of dates. The second has the listings that the dates extend.
 	extensions []extension
-	indexOf    map[extensionDates]int16 // in extensions
+	indexOf    map[[2]int64]int16 // of the first of the two, by expiry and source date
 	// extensionOf has the index of an extension for the hash of each [listingKey] of a waiting record. The index is
 	// noExtension if a record with this key is sent as a report. If two keys have the same hash, a record may be sent
 	// although it has not changed.
 	extensionOf map[uint64]int16
 	seed        maphash.Seed
+
+	// extending counts the extensions in flight. They change the next fields, under the mutex of the import.
+	extending   sync.WaitGroup
+	notExtended []uint32 // numbers of records whose listings were not extended
+	extendErr   error
 }
 
 const noExtension = -1
@@ -92,18 +103,20 @@ const noExtension = -1
 // submit sends a command, or has it compared first. isLast is true at the end of the list. A list that fits into
 // one command is not compared.
 func (run *importRun) submit(command *pendingCommand, isLast bool) error {
-	if run.Comparer == nil && len(run.comparing) == 0 && run.waiting == nil || isLast && !run.hasCompared {
+	if run.Comparer == nil && len(run.comparing) == 0 && run.waiting == nil || isLast && run.submitted == 0 {
 		run.send(command)
 		return nil
 	}
 	compared := &comparedCommand{pendingCommand: command, done: make(chan struct{})}
-	run.comparing, run.hasCompared = append(run.comparing, compared), true
-	go func(comparer ReportComparer) {
-		defer close(compared.done)
-		if comparer != nil && len(command.items) > 0 {
+	run.comparing, run.submitted = append(run.comparing, compared), run.submitted+1
+	if comparer := run.Comparer; comparer != nil && len(command.items) > 0 && (run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
+		go func() {
+			defer close(compared.done)
 			compared.result, compared.err = comparer.CompareReports(run.ctx, &risk.Comparison{Reporter: run.Reporter, Items: command.items, Bodies: command.bodies})
-		}
-	}(run.Comparer)
+		}()
+	} else {
+		close(compared.done)
+	}
 	if err := run.finishComparisons(comparisonsInFlight); err != nil || run.waiting == nil || run.waiting.items < maxWaitingItems {
 		return err
 	}
@@ -126,10 +139,14 @@ func (run *importRun) finishComparisons(keep int) error {
 			run.startWaiting()
 		}
 		if run.waiting == nil {
+			run.misses++
 			run.send(command.pendingCommand)
-		} else if err := run.waiting.addCommand(command.pendingCommand, matches); err != nil {
+			continue
+		}
+		if err := run.waiting.addCommand(command.pendingCommand, matches); err != nil {
 			return temporaryFileError(err)
 		}
+		run.sendDenseExtensions(run.waiting)
 	}
 	return run.ctx.Err()
 }
@@ -156,7 +173,9 @@ func (run *importRun) startWaiting() {
 		run.Comparer = nil
 		return
 	}
-	run.waiting = &waitingImport{records: records, indexOf: map[extensionDates]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
+	run.misses = 0
+	run.waitForCommands() // an extension must not overtake them
+	run.waiting = &waitingImport{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
 }
 
 // stopComparing waits for the comparisons of an import that has ended early, and drops the waiting records.
@@ -177,7 +196,7 @@ func (w *waitingImport) addCommand(command *pendingCommand, matches map[int]risk
 		index := int16(noExtension)
 		m, hasMatch := matches[from]
 		if item := &command.items[from]; hasMatch {
-			index = w.findExtension(extensionDates{item.Expiry, item.SourceDate, m.Extends})
+			index = w.findExtension(item.Expiry, item.SourceDate, m.Extends)
 		}
 		if index = w.recordKeys(command.keys[from:to], index); index != noExtension {
 			e := &w.extensions[index]
@@ -193,28 +212,32 @@ func (w *waitingImport) addCommand(command *pendingCommand, matches map[int]risk
 
 // findExtension returns the index of the extension with these dates, and adds it if it is new. It returns
 // noExtension if there are too many.
-func (w *waitingImport) findExtension(dates extensionDates) int16 {
-	index, isKnown := w.indexOf[dates]
-	if isKnown {
-		return index
+func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) int16 {
+	key := [2]int64{expiry, sourceDate}
+	index, isKnown := w.indexOf[key]
+	if !isKnown {
+		if len(w.indexOf) == maxDates {
+			return noExtension
+		}
+		index = int16(len(w.extensions))
+		w.indexOf[key] = index
+		w.extensions = append(w.extensions, extension{expiry: expiry, sourceDate: sourceDate}, extension{expiry: expiry, sourceDate: sourceDate})
 	}
-	if len(w.extensions) == maxDates {
-		return noExtension
+	if extends {
+		index++
 	}
-	index = int16(len(w.extensions))
-	w.indexOf[dates], w.extensions = index, append(w.extensions, extension{extensionDates: dates})
 	return index
 }
 
 // recordKeys records the keys of a record that belongs to the extension with this index, and returns the index.
-// It returns noExtension if an earlier record with one of the keys does not belong to the same extension, because
-// the order of the two records then matters.
+// It returns noExtension if an earlier record with one of the keys is sent as a report or has other dates,
+// because the order of the two records then matters.
 func (w *waitingImport) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {
 		key.origin = risk.Origin{} // a report can take over a listing that has no named source
 		hashes[i] = maphash.Comparable(w.seed, key)
-		if earlier, isKnown := w.extensionOf[hashes[i]]; isKnown && earlier != index {
+		if earlier, isKnown := w.extensionOf[hashes[i]]; isKnown && (earlier == noExtension || earlier/2 != index/2) {
 			index = noExtension
 		}
 	}

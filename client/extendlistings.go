@@ -2,29 +2,22 @@ package client
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"maps"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/risk"
 )
 
-// extensionDates are the values that all listings of a [risk.Extend] command share. Listings that the dates do not
-// extend get commands of their own, because the ledger is shortest if all outcomes of a command are the same.
-type extensionDates struct {
-	expiry, sourceDate int64
-	extends            bool
-}
-
-// extension has the listings whose records have not changed, and have the same dates.
+// extension has listings whose records have not changed, and have the same dates. The dates extend all of them or
+// none, because the ledger is shortest if all outcomes of a command are the same.
 type extension struct {
-	extensionDates
-	listings []matchedListing
+	expiry, sourceDate int64
+
+	listings []matchedListing // not sent yet
+	searched int              // number of them that are in no dense command
 }
 
 // matchedListing is a listing that has the content of a record. It takes 16 bytes.
@@ -47,7 +40,6 @@ func (run *importRun) sendWaiting(isLast bool) error {
 	if err := w.records.finish(); err != nil {
 		return temporaryFileError(err)
 	}
-	run.waitForCommands()
 	if err := run.sendExtensions(w, isLast); err != nil {
 		return err
 	}
@@ -78,62 +70,122 @@ func (run *importRun) waitForCommands() {
 	}
 }
 
-// sendExtensions sends the [risk.Extend] commands, and waits for their outcomes.
-func (run *importRun) sendExtensions(w *waitingImport, showsProgress bool) error {
-	done := func(int) {}
-	if showsProgress {
-		total := 0
-		for _, e := range w.extensions {
-			total += len(e.listings)
+const (
+	// denseEvery is the number of newly collected listings among which an import looks for dense commands.
+	denseEvery = 4 * risk.MaxItems
+	// maxDenseLeaves is the largest number of leaves whose listings a dense command names. Each leaf takes up to 74
+	// bytes of the command.
+	maxDenseLeaves = 4
+)
+
+// sendDenseExtensions sends some commands before the list ends, so that the nodes work while the import reads. These
+// are full commands whose ids are close to each other. A list has them if its order has not changed.
+func (run *importRun) sendDenseExtensions(w *waitingImport) {
+	for i := range w.extensions {
+		e := &w.extensions[i]
+		if len(e.listings)-e.searched < denseEvery {
+			continue
 		}
+		rest := sortListings(slices.Clone(e.listings[e.searched:]))
+		e.listings = e.listings[:e.searched]
+		for len(rest) > 0 {
+			ids, n, isFull := nextExtended(rest)
+			if isFull && countLeaves(ids) <= maxDenseLeaves {
+				run.startExtension(w, e, ids, rest[:n])
+			} else {
+				e.listings = append(e.listings, rest[:n]...)
+			}
+			rest = rest[n:]
+		}
+		e.searched = len(e.listings)
+	}
+}
+
+// sendExtensions sends the remaining [risk.Extend] commands, and waits for the outcomes of all.
+func (run *importRun) sendExtensions(w *waitingImport, showsProgress bool) error {
+	total, done := 0, func(int) {}
+	for _, e := range w.extensions {
+		total += len(e.listings)
+	}
+	if showsProgress && total > 0 {
 		done = run.beginStage("extend", total)
 	}
-	group, ctx := errgroup.WithContext(run.ctx)
-	group.SetLimit(cmp.Or(run.InFlight, defaultInFlight))
-	for _, e := range w.extensions {
+	for i := range w.extensions {
+		e := &w.extensions[i]
 		if len(e.listings) < minExtended {
-			w.markAsSent(e.listings)
+			run.recordNotExtended(w, e.listings)
 			done(len(e.listings))
 			continue
 		}
-		slices.SortFunc(e.listings, func(a, b matchedListing) int {
-			return cmp.Or(cmp.Compare(a.leaf, b.leaf), cmp.Compare(a.item, b.item), cmp.Compare(a.record, b.record))
-		})
-		for rest := e.listings; len(rest) > 0 && ctx.Err() == nil; {
-			ids, n := nextExtended(rest)
-			command := &risk.Extend{Size: run.comparedSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
-			listings := rest[:n]
-			group.Go(func() error { return run.sendExtension(ctx, w, command, listings) })
+		for rest := sortListings(e.listings); len(rest) > 0 && run.ctx.Err() == nil; {
+			ids, n, _ := nextExtended(rest)
+			run.startExtension(w, e, ids, rest[:n])
 			rest = rest[n:]
 			done(n)
 		}
 	}
-	return cmp.Or(group.Wait(), run.ctx.Err())
+	w.extending.Wait()
+	for _, record := range w.notExtended {
+		w.isSent[record] = true
+	}
+	return cmp.Or(w.extendErr, run.ctx.Err())
+}
+
+func sortListings(listings []matchedListing) []matchedListing {
+	slices.SortFunc(listings, func(a, b matchedListing) int {
+		return cmp.Or(cmp.Compare(a.leaf, b.leaf), cmp.Compare(a.item, b.item))
+	})
+	return listings
+}
+
+// countLeaves returns the number of different leaves among sorted ids.
+func countLeaves(ids []risk.ListingID) (n int) {
+	for i := range ids {
+		if i == 0 || ids[i].Leaf != ids[i-1].Leaf {
+			n++
+		}
+	}
+	return n
+}
+
+// startExtension starts to send one command. If too many commands are in flight, it first waits.
+func (run *importRun) startExtension(w *waitingImport, e *extension, ids []risk.ListingID, listings []matchedListing) {
+	command := &risk.Extend{Size: run.comparedSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
+	w.extending.Add(1)
+	run.group.Go(func() error {
+		defer w.extending.Done()
+		err := run.sendExtension(w, command, listings)
+		run.mu.Lock()
+		defer run.mu.Unlock()
+		w.extendErr = cmp.Or(w.extendErr, err)
+		return err
+	})
 }
 
 // nextExtended returns the ids for one command from sorted listings, and the number n of listings that they cover.
 // Several records can have the same listing. The command changes at most [risk.MaxItems] listings, including the
 // other listings of their cases.
-func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int) {
-	for changed := 0; n < len(listings); n++ {
+func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
+	changed := 0
+	for ; n < len(listings); n++ {
 		l := listings[n]
 		if n > 0 && l.id() == listings[n-1].id() {
 			continue
 		}
 		if changed += int(l.size); changed > risk.MaxItems || changed-len(ids)-1 > risk.MaxFollowers {
-			break
+			return ids, n, true
 		}
 		ids = append(ids, l.id())
 	}
-	return ids, n
+	return ids, n, changed == risk.MaxItems
 }
 
 // sendExtension sends one command, and counts the records of its listings. If the network refuses a listing or
 // the command, the records are sent as reports later. They then get the same outcome or reason as any other record.
-func (run *importRun) sendExtension(ctx context.Context, w *waitingImport, command *risk.Extend, listings []matchedListing) error {
-	receipt, err := run.To.Do(ctx, command, nil, nil)
+func (run *importRun) sendExtension(w *waitingImport, command *risk.Extend, listings []matchedListing) error {
+	receipt, err := run.To.Do(run.ctx, command, nil, nil)
 	if _, isRefused := errors.AsType[*RefusedError](err); isRefused {
-		w.markAsSent(listings)
+		run.recordNotExtended(w, listings)
 		return nil
 	}
 	if err != nil {
@@ -154,7 +206,7 @@ func (run *importRun) sendExtension(ctx context.Context, w *waitingImport, comma
 		outcome := receipt.Outcomes[at]
 		switch {
 		case outcome.Status == risk.Refused.String():
-			w.isSent[l.record] = true
+			w.notExtended = append(w.notExtended, l.record)
 		case outcome.Status == risk.Extended.String() && !isRepeated:
 			run.result.Extended++
 		default:
@@ -167,11 +219,12 @@ func (run *importRun) sendExtension(ctx context.Context, w *waitingImport, comma
 	return nil
 }
 
-// markAsSent records that the records of some listings have to be sent as reports. Several goroutines may call it
-// for different listings.
-func (w *waitingImport) markAsSent(listings []matchedListing) {
+// recordNotExtended records that the records of some listings have to be sent as reports.
+func (run *importRun) recordNotExtended(w *waitingImport, listings []matchedListing) {
+	run.mu.Lock()
+	defer run.mu.Unlock()
 	for _, l := range listings {
-		w.isSent[l.record] = true
+		w.notExtended = append(w.notExtended, l.record)
 	}
 }
 

@@ -1,0 +1,55 @@
+package store
+
+import (
+	"testing"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// BenchmarkRenewal compares the two commands that extend 512 listings. It measures the CPU time of one replica,
+// including badger's work in the background.
+func BenchmarkRenewal(b *testing.B) {
+	const commands = 100
+	for _, way := range []struct {
+		name  string
+		renew func(log *testLog, command int)
+	}{
+		{"reports", func(log *testLog, command int) { log.publishMany(command, log.now) }},
+		{"ids", func(log *testLog, command int) { log.extendMany(3 + uint64(command)) }},
+	} {
+		b.Run(way.name, func(b *testing.B) {
+			log := newTestLog()
+			for i := range commands {
+				log.publishNew(i)
+			}
+			firstRenewal := len(log.entries)
+			for i := range commands {
+				way.renew(log, i)
+			}
+			cpu := int64(0)
+			for b.Loop() {
+				recorder := &cutRecorder{}
+				s := openStore(b, b.TempDir(), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
+				mustApply(b, s, log.entries[:firstRenewal])
+				start := cpuTime()
+				for _, e := range log.entries[firstRenewal:] {
+					if out := mustApply(b, s, []Entry{e})[0].Result.Outcomes; out[len(out)-1].Status != risk.Extended {
+						b.Fatal(out)
+					}
+				}
+				cpu += cpuTime() - start
+				mustClose(b, s)
+			}
+			b.ReportMetric(float64(cpu)/float64(b.N)/commands/risk.MaxItems, "cpu-ns/listing")
+		})
+	}
+}
+
+// extendMany extends all listings of a leaf.
+func (log *testLog) extendMany(leaf uint64) {
+	p := &risk.Extend{Size: leaf + 1, Expiry: log.now + 31*day, SourceDate: log.now}
+	for i := range uint16(risk.MaxItems) {
+		p.Listings = append(p.Listings, risk.ListingID{Leaf: leaf, Item: i})
+	}
+	log.propose(log.acquirer, p, nil, nil)
+}
