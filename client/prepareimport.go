@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
 // PrepareImport sets the fields of an import that depend on the network: the keys with which identifiers become
-// tokens, the protocol, and the access to ended listings. The caller sets To, or leaves it nil for a dry run.
+// tokens, the protocol, and the access to ended listings. The caller sets To before, or leaves it nil for a dry run.
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
 	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
 	if im.Own != nil {
@@ -29,6 +30,9 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	im.Keys, im.Cases, im.types.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
 	if err := needsProtocol(im.Template.Item.Code, network.Protocol); err != nil {
 		return err
+	}
+	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
+		im.Comparer = c
 	}
 	if network.Protocol < SourcesProtocol {
 		im.Source = ""
@@ -60,7 +64,7 @@ func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error
 		return err
 	}
 	limits := risk.Lives{Longest: lifetimes}
-	now := time.Now()
+	now := wallclock.Now()
 	maxLifetime := time.Duration(limits.Of(r.Item.Code)) * time.Millisecond
 	switch {
 	case r.Item.Expiry <= now.Add(maxLifetime).UnixMilli():

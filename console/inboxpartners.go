@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -73,8 +74,8 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	switch {
 	case entry.DueMs == 0:
 	case canLapse(entry.InboxEntry):
-		entry.Due = l.translate("answer by %s", l.dayTime(time.UnixMilli(entry.DueMs), time.Now()))
+		entry.Due = l.translate("answer by %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	case entry.Hold != "":
-		entry.Due = l.translate("held until %s", l.dayTime(time.UnixMilli(entry.DueMs), time.Now()))
+		entry.Due = l.translate("held until %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -244,7 +245,7 @@ func (d *auditDesk) markVerified(rows []ledgerRow, size uint64) (unverified uint
 // startCountingDays starts to count the entries of the last 30 days, unless they are being counted.
 // It returns the beginning of the first day.
 func (d *auditDesk) startCountingDays() (since int64) {
-	since = dayOf(time.Now()).AddDate(0, 0, 1-shownDays).UnixMilli()
+	since = dayOf(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli()
 	d.days.startReading(d.tasks.context, d.tasks.running.Go, since, d.ledger)
 	return since
 }
@@ -253,7 +254,7 @@ func (d *auditDesk) startCountingDays() (since int64) {
 // returned. If isComplete is false, the ledger is still being read and the chart lacks some
 // entries.
 func (d *auditDesk) entriesByDay(v *visit, since int64) (result *chart, isComplete bool) {
-	today := dayOf(time.Now())
+	today := dayOf(wallclock.Now())
 	counts := d.days.waitForCounts(since, briefWait)
 	result = &chart{Label: v.either("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
 	for i := range shownDays {

@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -246,7 +247,7 @@ func (c *Console) otherKeys(v *visit, author *client.Author) (k otherKeys, err e
 			institutionKeys = institution.AuthorKeys
 		}
 	}
-	ownKeys, now := author.KeyIDs(), time.Now()
+	ownKeys, now := author.KeyIDs(), wallclock.Now()
 	inUse, err := client.KeysInUse(institutionKeys, now)
 	if err != nil {
 		return k, err

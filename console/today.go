@@ -15,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -114,7 +115,7 @@ func (v *visit) parseSince() (time.Time, error) {
 	return time.Date(year, month, day-1, 0, 0, 0, 0, time.Local), nil
 }
 
-func (v *visit) now() time.Time { return time.Now() }
+func (v *visit) now() time.Time { return wallclock.Now() }
 
 func (c *Console) readToday(v *visit, rows int, wait time.Duration) (*todayView, error) {
 	since, err := v.parseSince()

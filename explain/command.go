@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -113,7 +113,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]De
 	if err != nil {
 		return nil, err
 	}
-	if err := draft.VerifyAmong(id, e.institutions, time.Now()); err != nil {
+	if err := draft.VerifyAmong(id, e.institutions, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	e.trial = draft.Trial

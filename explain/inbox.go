@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -55,7 +56,7 @@ func Entry(e *apiv1.InboxEntry) (list []Text) {
 		list = append(list, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))
 	case e.What == "import_hits_payees":
 		kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
-		list = append(list, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), time.Now()))
+		list = append(list, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), wallclock.Now()))
 		if !isDone {
 			list = append(list, Say("if the list is right, settle this as confirmed", "如名单无误，请以“属实”办结"))
 		}

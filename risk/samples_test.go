@@ -120,6 +120,7 @@ func sampleParams() []Params {
 		&StageRules{Version: 0x0102, Stage: RulesAtSomeInstitutions, StopLimit: 0x030405, Institutions: []string{"Acquirer", "银行"}},
 		&RollbackPolicy{From: 0x0102},
 		&SetPurposes{Reporter: acquirer.id, From: PurposeScreening | PurposeAML, To: PurposeOnboarding, Comment: "协议 2026/17"},
+		&Extend{Size: 0x0102, Time: foundingTime, Expiry: foundingTime + 30*day, SourceDate: foundingTime - day, Listings: []ListingID{{Leaf: 77}, {Leaf: 77, Item: 9}, {Leaf: 78, Item: 3}}},
 		&ReplaceHubKeys{Until: foundingTime + day, Keys: []PublicKey{spare}, Ended: []ID{{1}, {2}}, Absent: []ID{{3}}, Consent: []Consent{{Node: ID{4}, Signature: [64]byte{5, 63: 6}}}},
 	}
 }

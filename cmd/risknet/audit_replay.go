@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 )
 
@@ -77,7 +78,7 @@ exit code is 1 then.`,
 			return bilingualUsage("--institution 须与 --check 一起使用", "institution: works only with checks; name a file of them with --check")
 		}
 		o.check.setKind(*kind)
-		if err := o.setTime(*at, time.Now()); err != nil {
+		if err := o.setTime(*at, wallclock.Now()); err != nil {
 			return err
 		}
 		a, err := openAudit(cmd)

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 // decisionFilter has the flags of `risknet decision list`. A decision is the record of an answer to a check.
@@ -43,7 +43,7 @@ func (o *decisionFilter) filter(cmd *cobra.Command, c *client.Client) (*apiv1.Li
 		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: means the same as --from; give one of both")
 	}
 	var err error
-	if o.request.FromMs, o.request.ToMs, err = parsePastSpan(o.from+o.since, o.to, time.Now()); err != nil {
+	if o.request.FromMs, o.request.ToMs, err = parsePastSpan(o.from+o.since, o.to, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	if o.subject != "" {

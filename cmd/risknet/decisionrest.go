@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -62,7 +62,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	if err != nil {
 		return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: is missing in the profile; add your reporting id from institution list")
 	}
-	ids, err := c.CleanPlaces(cmd.Context(), reporter, time.Now())
+	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
 	if err != nil {
 		return err
 	}

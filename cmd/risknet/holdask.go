@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -88,7 +88,7 @@ func validateReference(texts fields.Texts) error {
 	if (texts["reference"] == "") != (texts["until"] == "") {
 		return bilingualUsage("--reference 与 --until 须同时填写，即文书编号及其载明的截止日期", "reference: --reference and --until belong together; give the number of the document and the date in it")
 	}
-	texts["until"] = resolveFutureTime(texts["until"], time.Now())
+	texts["until"] = resolveFutureTime(texts["until"], wallclock.Now())
 	return nil
 }
 

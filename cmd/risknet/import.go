@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -347,7 +348,7 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 			return client.Report{}, err
 		}
 	}
-	template, err := client.NewReport(kind, time.Now()), error(nil)
+	template, err := client.NewReport(kind, wallclock.Now()), error(nil)
 	if template.CodeTable, err = codeTableFlag(cmd); err != nil {
 		return template, err
 	}
@@ -359,7 +360,7 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 		if f.name == "origin" && !cmd.Flags().Changed(f.name) {
 			value = client.OriginOf(format)
 		}
-		if err := template.Set(strings.ReplaceAll(f.name, "-", "_"), resolveReportTime(f.name, value, time.Now())); err != nil {
+		if err := template.Set(strings.ReplaceAll(f.name, "-", "_"), resolveReportTime(f.name, value, wallclock.Now())); err != nil {
 			return client.Report{}, usageError{err}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -93,7 +94,7 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, im *cl
 
 // sentence returns a sentence with the number of subjects of the list that were paid.
 func (p *paymentComparison) sentence() explain.Text {
-	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, time.Now())
+	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, wallclock.Now())
 }
 
 // confirmUnusual prints the result of the comparison. If the list is unusual, it asks the user at a

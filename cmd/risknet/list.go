@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -16,6 +15,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -145,7 +145,7 @@ func newListGetCommand() *cobra.Command {
 			}
 			out := getJSON{Listings: []listingJSON{}}
 			for _, l := range listings {
-				out.Listed = out.Listed || client.InForce(l, time.Now())
+				out.Listed = out.Listed || client.InForce(l, wallclock.Now())
 				out.Listings = append(out.Listings, names.listing(l))
 			}
 			related, err := c.Around(cmd.Context(), kind, args[0])
@@ -187,7 +187,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 		if err != nil {
 			return err
 		}
-		out := getJSON{Listed: client.InForce(l, time.Now()), Listings: []listingJSON{names.listing(l)}}
+		out := getJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.listing(l)}}
 		names.addLabels(cmd, c, out.Listings)
 		return emit(cmd, out, func(w io.Writer) { printListings(w, 0, "", out) })
 	})

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -72,7 +72,7 @@ func (o *findOptions) filter(cmd *cobra.Command, c *client.Client) (*apiv1.FindL
 		}
 		in.Code = new(uint32(riskType.Code))
 	}
-	zone, now := "", time.Now()
+	zone, now := "", wallclock.Now()
 	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // its error names the forms, as for --since
 		return nil, timeError("changed-since", err)
 	}
