@@ -101,6 +101,7 @@ func startHostileConsole(t *testing.T, role string) (*console.Console, *client.C
 	n.inbox = []*apiv1.InboxEntry{fillHostile(&apiv1.InboxEntry{})}
 	addHostilePartners(n)
 	n.days = hostileDays(t, n.sealingKeys["1"])
+	n.network.Protocol, n.institution.Purposes = risk.ProtocolVersion, "onboarding" // for the page that changes purposes
 	n = withRole(t, n, role)
 	c := startConsole(t, n)
 	command := &risk.Command{Time: 1, NotAfter: 2, Params: &risk.SwitchRule{Version: 1, Rule: hostile}, Signers: []risk.Signer{{Algorithm: risk.Ed25519}}}
