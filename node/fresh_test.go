@@ -10,7 +10,7 @@ import (
 // counted as up to date in this time, its checks would miss listings that were reported long ago.
 func TestIndexIsInTheViewOnlyOnceChecksUseIt(t *testing.T) {
 	d := newTestNode(t)
-	if !d.replication.inView(d.index) || d.replication.inView(d.index+1) {
+	if d.replication.viewIndex() != d.index {
 		t.Errorf("the view is at %d, the state at %d", d.checker.Load().Version, d.index)
 	}
 	before, err := check.New(check.Config{Now: d.now})
@@ -18,13 +18,13 @@ func TestIndexIsInTheViewOnlyOnceChecksUseIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.checker, d.replication.checker = before, before
-	if d.replication.inView(d.index) {
+	if d.replication.viewIndex() >= d.index {
 		t.Error("the state has it, and no check is answered from that")
 	}
 	if err := d.reloadState(); err != nil {
 		t.Fatal(err)
 	}
-	if !d.replication.inView(d.index) {
+	if d.replication.viewIndex() != d.index {
 		t.Error("the view that was built does not have it")
 	}
 }

@@ -177,17 +177,6 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 	return &apiv1.ReadIndexResponse{Index: index, TimeMs: common.at.UnixMilli(), Clocks: uint32(common.clocks)}, nil
 }
 
-// catchUp asks the leader for the index that a majority has committed, and waits until it is applied
-// here. Then the view was complete at the time of the question. Entries that are applied here were
-// committed. So a leader that has committed less has another history.
-func (r *replication) catchUp(ctx context.Context) (asked time.Time, complete bool) {
-	asked = r.now()
-	applied := r.store.Position().Index
-	index, common, err := r.readIndex(ctx)
-	isValid := err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) && (common.at.IsZero() || r.clocks.compareWithLeader(common, asked, r.now()))
-	return asked, isValid && r.checkpoints.diverged.Load() == nil && r.awaitApplied(ctx, index)
-}
-
 // readIndex returns the index that a majority has committed, and the nodes' common time. The time is zero
 // if the leader's version does not compare clocks.
 func (r *replication) readIndex(ctx context.Context) (index uint64, common commonTime, err error) {
@@ -207,22 +196,3 @@ func (r *replication) readIndex(ctx context.Context) (index uint64, common commo
 	}
 	return resp.GetIndex(), common, err
 }
-
-// awaitApplied waits a little until the index is in the view.
-func (r *replication) awaitApplied(ctx context.Context, index uint64) bool {
-	for i := range 100 {
-		// Applied also counts raft's own entries, which no view gets. But it reads the next entry of the
-		// log, which is a whole report under load. So it is called only every tenth time.
-		if r.inView(index) || i%10 == 0 && r.raft.Applied() >= index {
-			return true
-		}
-		if !env.Pause(ctx, 10*time.Millisecond) {
-			return false
-		}
-	}
-	return false
-}
-
-// inView reports whether checks use a view that has the index. The state has it earlier: after a
-// snapshot, checks use the old view until the new filter is built.
-func (r *replication) inView(index uint64) bool { return r.checker.Load().Version >= index }

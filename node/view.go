@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/store"
 )
@@ -95,25 +94,6 @@ func BatchOf(cut store.Cut) check.Batch { return serving.BatchOf(cut) }
 func (n *Node) refreshKeys() {
 	if err := n.keys.Refresh(n.store); err != nil && n.checker.Age() <= n.cfg.Stale.MaxAge {
 		n.stop(err)
-	}
-}
-
-// freshen regularly asks the leader whether the view is complete, and records when it was.
-func (n *Node) freshen(ctx context.Context) error {
-	for {
-		if asked, complete := n.replication.catchUp(ctx); complete {
-			if err := n.keys.Missing(); err != nil {
-				n.stop(err) // the node has caught up, and the epoch is still open
-			} else {
-				n.checker.SetFresh(asked)
-				if err := n.recovery.initial.finish(); err != nil {
-					n.log.Warn("it could not be saved that this node has caught up", "error", err)
-				}
-			}
-		}
-		if !env.Pause(ctx, n.cfg.Stale.AskEvery) {
-			return nil
-		}
 	}
 }
 

@@ -1,0 +1,111 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/risknet/risknet/node/env"
+)
+
+// A node regularly asks the leader for the index that a majority has committed. Once the view has this index, it has
+// everything that was committed at the time of the question. The age of the node's data counts from that time.
+
+// commitMark says that no entry after an index was committed at a time.
+type commitMark struct {
+	at    time.Time
+	index uint64
+}
+
+// pendingMarks has the marks whose index is not in the view yet, the oldest first. During an import, a node may always
+// be a little behind the newest mark. It still reaches the older ones, so its data does not become stale.
+type pendingMarks []commitMark
+
+// maxPendingMarks limits the marks of a node that applies nothing.
+const maxPendingMarks = 1024
+
+func (marks *pendingMarks) add(m commitMark) {
+	if len(*marks) == maxPendingMarks {
+		*marks = (*marks)[:maxPendingMarks-1]
+	}
+	*marks = append(*marks, m)
+}
+
+// reach removes the marks up to an index, and returns the time of the newest of them. It returns false if there is none.
+func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
+	for len(*marks) > 0 && (*marks)[0].index <= index {
+		at, ok, *marks = (*marks)[0].at, true, (*marks)[1:]
+	}
+	return at, ok
+}
+
+// freshen keeps the age of the view up to date, until the context ends.
+func (n *Node) freshen(ctx context.Context) error {
+	var pending pendingMarks
+	for {
+		pause := n.cfg.Stale.AskEvery
+		if mark, isValid := n.replication.askCommitMark(ctx); !isValid {
+			pending = nil
+		} else if pending.add(mark); n.followMarks(ctx, &pending) {
+			pause = 0 // followMarks has waited
+		}
+		if !env.Pause(ctx, pause) {
+			return nil
+		}
+	}
+}
+
+// markPoll is how often followMarks compares the view with the marks.
+const markPoll = 10 * time.Millisecond
+
+// followMarks records each mark that the view reaches. It returns true if marks are left when the next question is due.
+func (n *Node) followMarks(ctx context.Context, pending *pendingMarks) (isBehind bool) {
+	for i := range max(1, int(n.cfg.Stale.AskEvery/markPoll)) {
+		index := n.replication.viewIndex()
+		// Applied also counts raft's own entries, which no view gets. But it reads the next entry of the log, which
+		// is a whole report under load. So it is called only every tenth time.
+		if i%10 == 0 && index < (*pending)[len(*pending)-1].index {
+			index = max(index, n.replication.raft.Applied())
+		}
+		if at, ok := pending.reach(index); ok {
+			n.setFresh(at, len(*pending) == 0)
+		}
+		if len(*pending) == 0 || !env.Pause(ctx, markPoll) {
+			return false
+		}
+	}
+	return true
+}
+
+// viewIndex returns the last index in the view that checks use. The state has an index earlier: after a snapshot, checks
+// use the old view until the new filter is built.
+func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
+
+// setFresh records that the view has everything that was committed at a time. HasCaughtUp is true if this is the time
+// of the newest question.
+func (n *Node) setFresh(at time.Time, hasCaughtUp bool) {
+	if err := n.keys.Missing(); err != nil {
+		if hasCaughtUp {
+			n.stop(err) // the epoch of the missing key is still open
+		}
+		return
+	}
+	n.checker.SetFresh(at)
+	if !hasCaughtUp {
+		return
+	}
+	if err := n.recovery.initial.finish(); err != nil {
+		n.log.Warn("it could not be saved that this node has caught up", "error", err)
+	}
+}
+
+// askCommitMark asks the leader for the index that a majority has committed. IsValid is false if there is no answer, or
+// if this node must not rely on it. For example, entries that are applied here were committed. So a leader that has
+// committed less has another history.
+func (r *replication) askCommitMark(ctx context.Context) (mark commitMark, isValid bool) {
+	asked, applied := r.now(), r.store.Position().Index
+	index, common, err := r.readIndex(ctx)
+	isValid = err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
+		(common.at.IsZero() || r.clocks.compareWithLeader(common, asked, r.now()))
+	return commitMark{asked, index}, isValid && r.checkpoints.diverged.Load() == nil
+}
