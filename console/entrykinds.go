@@ -53,7 +53,7 @@ var (
 	holdTopic      = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
 	warningTopic   = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
 	lookBackTopic  = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back what your system has not settled yet", "尚未结算的交易请暂缓结算"}}
-	objectionTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"Without an answer the report loses weight", "逾期未答复，该报送效力将降低"}}
+	objectionTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
 	complaintTopic = &entryTopic{"complaints", objectionTopic.badge, phrase{}}
 	customerTopic  = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
 	reportTopic    = &entryTopic{"reports", phrase{"Your reports", "本机构报送"}, phrase{}}
@@ -112,7 +112,7 @@ var entryKinds = []entryKind{
 	{"members_braked", ruleTopic, phrase{"A new rule set stops good payments", "新规则集误拦正常交易"}, phrase{"%d new rule sets stop good payments", "%d 个新规则集误拦正常交易"}, lookButton, within1Minute, true, true},
 	{"rules_braked", ruleTopic, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, phrase{"New rules stopped too many good payments, and run as before", "新规则拦截正常交易过多，已退回上一版"}, lookButton, within3Hours, true, false},
 	{"purposes_changed", otherTopic, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, phrase{"The hub has changed the purposes for which you may use the data", "清算机构已变更本机构的数据用途"}, lookButton, within3Hours, true, false},
-	{"auditor_key_new", complaintTopic, phrase{"An auditor has a new sealing key", "审计机构启用了新的加密密钥"}, phrase{"%d auditors have new sealing keys", "%d 家审计机构启用了新的加密密钥"}, lookButton, within7Days, true, false},
+	{"auditor_key_new", otherTopic, phrase{"An auditor has a new sealing key", "审计机构启用了新的加密密钥"}, phrase{"%d auditors have new sealing keys", "%d 家审计机构启用了新的加密密钥"}, lookButton, within7Days, true, false},
 	{"partner_suspended", otherTopic, phrase{"A partner is suspended", "一家合作机构已被暂停"}, phrase{"%d partners are suspended", "%d 家合作机构已被暂停"}, lookButton, within12Hours, true, false},
 	{"partner_exited", otherTopic, phrase{"A partner has left the network", "一家合作机构已退出网络"}, phrase{"%d partners have left the network", "%d 家合作机构已退出网络"}, lookButton, within7Days, true, false},
 	{"partner_resumed", otherTopic, phrase{"A partner is not suspended any more", "一家合作机构已恢复"}, phrase{"%d partners are not suspended any more", "%d 家合作机构已恢复"}, lookButton, within7Days, true, false},

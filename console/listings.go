@@ -185,10 +185,14 @@ func (c *Console) listingsPage(v *visit) error {
 		if page.Other = c.otherReporter(v, request); page.Other != "" || page.View == "newest" {
 			return c.newestListings(v, request, page)
 		}
+		start := time.Now()
+		if len(query) == 0 && c.canSortAtOnce(v, request.Reporter) {
+			return v.redirect("listings?view=newest")
+		}
 		request.Limit = pageRows
 		var list []*apiv1.Listing
 		var next string
-		list, next, page.Read, err = c.findListings(v, request, briefWait)
+		list, next, page.Read, err = c.findListings(v, request, briefWait-time.Since(start))
 		for _, l := range list {
 			page.Rows = append(page.Rows, c.listingRow(v, l, nil))
 		}

@@ -8,6 +8,13 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
+// canSortAtOnce reports whether a reporter has current listings, and a very short search finds them all. The page of
+// listings then begins with the newest ones, so that a person sees the report that he has just made.
+func (c *Console) canSortAtOnce(v *visit, reporter string) bool {
+	list, next, _, err := c.findListings(v, &apiv1.FindListingsRequest{Reporter: reporter, States: currentStates, Limit: maxFoundListings}, briefWait/5)
+	return err == nil && next == "" && len(list) > 0
+}
+
 // newestListings shows the listings of an institution, the newest report first. Listings are
 // not stored in this order, so the page has to find all of them first. If that takes longer than
 // briefWait, the page shows them in the order in which they are stored, and says so.

@@ -100,7 +100,7 @@ func (c *Console) showDecision(v *visit, note string, fault error) error {
 	}
 	page.Answer = c.answerOf(v, answer, names)
 	page.Answer.Device = slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
-	page.Answer.AtPlace = !page.Answer.Device && d.Payment.GetTransactionId() != "" && d.Payment.GetAmount() > 0 &&
+	page.Answer.AtPlace = !page.Answer.Device && d.Payment.GetTransactionId() != "" && d.Payment.GetAmount() > 0 && d.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})

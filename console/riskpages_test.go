@@ -133,8 +133,8 @@ func TestOwnListingsCanBeReadNewestFirst(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
 	node.profile.Reporter = "0b"
 	browser := openConsole(t, node, "")
-	wantTexts(t, browser.read(200, "listings"), `view=newest">Newest reports`)
-	wantInOrder(t, browser.read(200, "listings?view=newest"), ">52.0<", ">41.7<")
+	wantInOrder(t, browser.read(200, "listings"), ">52.0<", ">41.7<")
+	wantTexts(t, browser.read(200, "listings?view=ending"), `view=newest">Newest reports`)
 }
 
 func TestTheHubReadsTheReportsOfAnInstitution(t *testing.T) {
