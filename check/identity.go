@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 
@@ -49,8 +50,8 @@ func IdentityKeys(institution string, subjects []Subject) []IdentityKey {
 	return identityScope{institution: institution}.keys(subjects)
 }
 
-// PaymentKeys is like [IdentityKeys], for one payment at a terminal or a store. The keys also cover the transaction id
-// and the amount, because a terminal that was taken over could use an id again.
+// PaymentKeys is like [IdentityKeys], for one payment at a terminal or a store. The keys also cover the transaction id,
+// the amount and the currency, because a terminal that was taken over could use an id again.
 func PaymentKeys(institution string, subjects []Subject, payment *risk.Payment) []IdentityKey {
 	return identityScope{institution, payment}.keys(subjects)
 }
@@ -113,7 +114,10 @@ func (scope identityScope) key(payer, device *risk.Asked) Key {
 	text = append(append(text, scope.institution...), byte(payer.Kind))
 	text = append(append(text, payer.Token[:]...), device.Token[:]...)
 	if p := scope.payment; p != nil {
-		text = append(binary.BigEndian.AppendUint64(text, uint64(p.Amount)), p.TransactionID...)
+		currency, _ := risk.Currencies.Named(p.Currency) // RMB and CNY are the same currency
+		currency = cmp.Or(currency, p.Currency)
+		text = binary.AppendUvarint(binary.BigEndian.AppendUint64(text, uint64(p.Amount)), uint64(len(currency)))
+		text = append(append(text, currency...), p.TransactionID...)
 	}
 	sum := sha256.Sum256(text)
 	return Key{risk.KindDevice, risk.Token(sum[:len(risk.Token{})])}

@@ -58,10 +58,29 @@ func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 		s.Read++
 		if figure, err := s.readTotal(rows.Columns, &row, amounts); err != nil {
 			s.Reject(row.Line, err)
+		} else if isUnlabelledSum(rows.Columns, &row, figure, list) {
+			s.Reject(row.Line, bilingual.Errorf("笔数：该行未填清算渠道和支付方式，且笔数等于以上各行之和，疑为合计行；请在行首写“合计”，或删除该行",
+				"count: is the sum of the rows above, and the row names no rail or channel; write total at its beginning, or remove the row"))
 		} else if figure.Count > 0 {
 			list = append(list, figure)
 		}
 	}
+}
+
+// isUnlabelledSum reports whether a row has only numbers, and its count is the sum of the last rows before it.
+func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, before []figures.Figure) bool {
+	for i, c := range columns {
+		if row.Cells[i] != "" && c.Field != "count" && c.Field != "currency" && !strings.HasPrefix(c.Field, "amount") {
+			return false
+		}
+	}
+	sum := int64(0)
+	for _, f := range slices.Backward(before) {
+		if sum += f.Count; sum == figure.Count {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (f figures.Figure, err error) {

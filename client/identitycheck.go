@@ -23,7 +23,7 @@ type IdentityCheck struct {
 
 // AddIdentityCheck reports an identity check to the nodes of the institution. The question must have the subjects of
 // the check that returned step_up. If it has a terminal or a store and no device, the identity check is valid for one
-// payment. Then the question must have the transaction id and the amount, too.
+// payment. Then the question must have the transaction id, the amount and the currency, too.
 func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, chec
 func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
 	if !hasPayersDevice(subjects) { // nodes of earlier releases refuse these fields
-		in.TransactionId, in.Amount = payment.GetTransactionId(), payment.GetAmount()
+		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
 	}
 	if check.Passed {
 		in.Result = "passed"

@@ -37,9 +37,10 @@ type IdentityCheck struct {
 	// answered by it. Left out, it is the node's size now.
 	Size uint64 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
 	// If the subjects have a terminal or a store and no device, the check holds for one payment: the
-	// one with this transaction id and this amount. With a device, both fields are ignored.
+	// one with this transaction id, amount and currency. With a device, these fields are ignored.
 	TransactionId string `protobuf:"bytes,5,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	Amount        int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
+	Currency      string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -114,6 +115,13 @@ func (x *IdentityCheck) GetAmount() int64 {
 		return x.Amount
 	}
 	return 0
+}
+
+func (x *IdentityCheck) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
 }
 
 type IdentityCheckResponse struct {
@@ -1817,14 +1825,15 @@ var File_risknet_v1_check_proto protoreflect.FileDescriptor
 const file_risknet_v1_check_proto_rawDesc = "" +
 	"\n" +
 	"\x16risknet/v1/check.proto\x12\n" +
-	"risknet.v1\x1a\x17risknet/v1/common.proto\"\xc6\x01\n" +
+	"risknet.v1\x1a\x17risknet/v1/common.proto\"\xe2\x01\n" +
 	"\rIdentityCheck\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
 	"\bvalid_ms\x18\x03 \x01(\x03R\avalidMs\x12\x12\n" +
 	"\x04size\x18\x04 \x01(\x04R\x04size\x12%\n" +
 	"\x0etransaction_id\x18\x05 \x01(\tR\rtransactionId\x12\x16\n" +
-	"\x06amount\x18\x06 \x01(\x03R\x06amount\"U\n" +
+	"\x06amount\x18\x06 \x01(\x03R\x06amount\x12\x1a\n" +
+	"\bcurrency\x18\a \x01(\tR\bcurrency\"U\n" +
 	"\x15IdentityCheckResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"\xd5\x02\n" +

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,7 +25,9 @@ type attestOptions struct {
 	subjects             []string
 	hours                int
 	size                 uint64
-	transaction, amount  string
+	transaction          string
+	amount               int64
+	currency             string
 	next, note           string
 	file, rejects        string
 	table                *tableFlags
@@ -41,8 +44,8 @@ payments contain. Stricter advice stays, and newer listings or old data can stil
 step_up. If a later check fails, the earlier one is no longer valid.
 
 A payer who pays with a card at a terminal or in a store has no device. Name the terminal or the
-store instead, and the payment with --transaction-id and --amount. The identity check is then
-valid for this one payment.
+store instead, and the payment with --transaction-id, --amount and --currency. The identity check
+is then valid for this one payment.
 
 A merchant that has failed an inspection (数字化巡检) is on the network's watch list until 30
 days after its next inspection. If it passes that one, this listing ends, but no other
@@ -50,7 +53,7 @@ listing of the merchant. A file of inspections is CSV, XLSX or NDJSON with colum
 merchant, result, next (the day of the next inspection) and note. Sending the same result
 again changes nothing.`,
 		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964e6c998dee827110c --hours 12\n" +
-			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000\n" +
+			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000 --currency CNY\n" +
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
 			"  risknet attest add --inspection passed --subject merchant=0102/4711\n" +
 			"  risknet attest add --file inspections.csv",
@@ -59,7 +62,8 @@ again changes nothing.`,
 	flags.StringVar(&o.identity, "identity", "", "`result` of an identity check: passed or failed")
 	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device, terminal or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
 	flags.StringVar(&o.transaction, "transaction-id", "", "`id` of the payment at a terminal or in a store for which the payer was identified")
-	flags.StringVar(&o.amount, "amount", "", "`amount` of this payment, in minor units of the currency: 1 yuan is 100")
+	flags.Int64Var(&o.amount, "amount", 0, "amount of this payment, in minor units of the currency: 1 yuan is 100")
+	flags.StringVar(&o.currency, "currency", "", "ISO 4217 `code` of its currency, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
 	flags.Uint64Var(&o.size, "size", 0, "ledger size in the answer that advised step_up (default: the present size); later listings can lead to step_up again")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
@@ -93,9 +97,9 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 		return usagef("identity: give exactly one of --identity passed|failed, --inspection passed|failed and a --file of inspections")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
-		{"identity", o.identity, "subject hours size transaction-id amount"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
+		{"identity", o.identity, "subject hours size transaction-id amount currency"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
 	} {
-		for _, flag := range strings.Fields("subject hours size transaction-id amount next note column format sheet zone rejects strict") {
+		for _, flag := range strings.Fields("subject hours size transaction-id amount currency next note column format sheet zone rejects strict") {
 			if mode.value != "" && cmd.Flags().Changed(flag) && !slices.Contains(strings.Fields(mode.flags), flag) {
 				return usagef("%s: cannot be used with --%s; leave it out", flag, mode.kind)
 			}
@@ -162,15 +166,15 @@ func (o *attestOptions) question() (*client.Question, error) {
 		if !ok || value == "" || !isSubject(field) {
 			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; write for example payer.phone=13800138000", field)
 		}
-		if (field == "device" || field == "payer.device") && o.transaction+o.amount != "" {
-			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id 和 --amount",
-				"transaction-id: an identity check on a device is valid for all payments there; leave out --transaction-id and --amount")
+		if (field == "device" || field == "payer.device") && (o.transaction+o.currency != "" || o.amount != 0) {
+			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id、--amount 和 --currency",
+				"transaction-id: an identity check on a device is valid for all payments there; leave out --transaction-id, --amount and --currency")
 		}
 		if err := question.Set(field, value); err != nil {
 			return nil, usageError{err}
 		}
 	}
-	if err := cmp.Or(question.Set("transaction_id", o.transaction), question.Set("amount", o.amount)); err != nil {
+	if err := cmp.Or(question.Set("transaction_id", o.transaction), question.Set("amount", strconv.FormatInt(o.amount, 10)), question.Set("currency", o.currency)); err != nil {
 		return nil, usageError{err}
 	}
 	return question, nil

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/internal/wallclock"
 )
 
 const (
@@ -57,7 +59,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 		_ = file.Close()
 		return nil, 0, time.Time{}, err
 	}
-	return newInput(cmd.Context(), file, path, limit), info.Size(), info.ModTime(), nil
+	return newInput(cmd.Context(), file, path, limit), info.Size(), wallclock.At(info.ModTime()), nil
 }
 
 func tooLarge(name string, limit int64) error {

@@ -16,7 +16,10 @@ import (
 var offset atomic.Int64
 
 // Now returns the present time.
-func Now() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+func Now() time.Time { return At(time.Now()) }
+
+// At returns the time that this clock shows for a time of the machine, such as the time of a file.
+func At(t time.Time) time.Time { return t.Add(time.Duration(offset.Load())) }
 
 // Until returns the time that is left until t.
 func Until(t time.Time) time.Duration { return t.Sub(Now()) }

@@ -3,6 +3,7 @@ package exceptions
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -65,12 +66,15 @@ func keysOf(institution string, payer []check.Subject, m *apiv1.IdentityCheck) (
 	keys := check.IdentityKeys(institution, payer)
 	if slices.ContainsFunc(payer, func(s check.Subject) bool { return s.IsPlace() }) {
 		if serving.UsableTransactionID(m.TransactionId) == "" {
-			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or names no payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id and its amount")
+			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or names no payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id, amount and currency")
 		}
 		if m.Amount <= 0 {
 			return nil, status.Error(codes.InvalidArgument, "amount: must be above 0; give the amount of the payment for which the payer was identified")
 		}
-		keys = check.PaymentKeys(institution, payer, &risk.Payment{TransactionID: m.TransactionId, Amount: m.Amount})
+		if m.Currency == "" {
+			return nil, status.Error(codes.InvalidArgument, "currency: is missing; give the currency of the payment for which the payer was identified, such as CNY")
+		}
+		keys = check.PaymentKeys(institution, payer, &risk.Payment{TransactionID: m.TransactionId, Amount: m.Amount, Currency: strings.ToUpper(m.Currency)})
 	}
 	if len(keys) == 0 {
 		return nil, status.Error(codes.InvalidArgument, describeMissing(payer))

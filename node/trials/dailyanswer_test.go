@@ -14,7 +14,11 @@ func TestDailyCountsGoOnlyToTheHubAndHaveTheirOwnLimit(t *testing.T) {
 	node := newMemberNode(t)
 	stopped := make(chan error)
 	go func() { stopped <- node.service.Run(t.Context()) }()
-	t.Cleanup(func() { <-stopped })
+	t.Cleanup(func() {
+		if err := <-stopped; err != nil {
+			t.Error(err)
+		}
+	})
 	call := &apiv1.HubCall{NetworkId: node.network.ID[:], TimeMs: node.now.UnixMilli(), Institution: "hub", Hits: &apiv1.CountHitsRequest{}}
 	data, err := call.MarshalVT()
 	if err != nil {

@@ -115,8 +115,21 @@ func (s *Service) runNetwork(ctx context.Context) {
 		select {
 		case <-tick.C:
 		case waitingCall = <-s.network.requests:
+			s.network.retryUnreachable()
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// retryUnreachable lets the next update ask the members again that could not be reached. A person waits for the sum, and
+// these members may be back.
+func (n *networkRefusals) retryUnreachable() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for name, fault := range n.faults {
+		if fault.reason == unreachable {
+			n.faults[name] = memberFault{reason: fault.reason}
 		}
 	}
 }

@@ -444,6 +444,9 @@ func runHere[Out any](ctx context.Context, s *Service, here func(context.Context
 	return out, err
 }
 
+// unreachable is the reason why a member is missing if none of its nodes accepts a connection.
+const unreachable = "cannot be reached"
+
 // whyMissing describes in a few words why a node does not take part.
 func whyMissing(err error) string {
 	said := status.Convert(err)
@@ -458,7 +461,7 @@ func whyMissing(err error) string {
 	case codes.DeadlineExceeded, codes.Canceled:
 		return "did not answer in time"
 	case codes.Unavailable:
-		return "cannot be reached"
+		return unreachable
 	}
 	return "could not answer; see its log"
 }
