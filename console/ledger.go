@@ -211,7 +211,7 @@ func (d *auditDesk) ledgerPage(v *visit) error {
 		page.Rows = append(page.Rows, ledgerRow{entryRow: v.entryRowOf(line, reporterNames), Refused: line.Refusal != ""})
 	}
 	page.New = d.markVerified(page.Rows, checkpoint.Size)
-	page.Days, page.Whole = d.entriesByDay(v, since)
+	page.Days, page.Whole = d.entriesByDay(v, since, checkpoint.Size)
 	pageAddress := address("ledger", query)
 	query.Del("before")
 	page.Size, page.Sheet = checkpoint.Size, address("ledger.csv", query)
@@ -252,10 +252,13 @@ func (d *auditDesk) startCountingDays() (since int64) {
 
 // entriesByDay returns a chart of the ledger's entries since the day that startCountingDays has
 // returned. If isComplete is false, the ledger is still being read and the chart lacks some
-// entries.
-func (d *auditDesk) entriesByDay(v *visit, since int64) (result *chart, isComplete bool) {
-	today := dayOf(wallclock.Now())
-	counts := d.days.waitForCounts(since, briefWait)
+// entries. It does not wait while the past of a long ledger is counted, because people open the
+// page for its rows.
+func (d *auditDesk) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
+	today, counts := dayOf(wallclock.Now()), d.days.waitForCounts(since, 0)
+	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {
+		counts = d.days.waitForCounts(since, briefWait)
+	}
 	result = &chart{Label: v.either("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
 	for i := range shownDays {
 		day := today.AddDate(0, 0, i-shownDays+1)
