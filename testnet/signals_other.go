@@ -15,4 +15,4 @@ const (
 
 func kill(int, syscall.Signal) error { return errors.ErrUnsupported }
 
-func ownSession() *syscall.SysProcAttr { return nil }
+func newSession() *syscall.SysProcAttr { return nil }
