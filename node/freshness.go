@@ -41,34 +41,58 @@ func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 
 // freshen keeps the age of the view up to date, until the context ends.
 func (n *Node) freshen(ctx context.Context) error {
+	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
+		if err := n.keys.Missing(); err != nil {
+			if hasCaughtUp {
+				n.stop(err) // the epoch of the missing key is still open
+			}
+			return
+		}
+		n.checker.SetFresh(at)
+		if !hasCaughtUp {
+			return
+		}
+		if err := n.recovery.initial.finish(); err != nil {
+			n.log.Warn("it could not be saved that this node has caught up", "error", err)
+		}
+	})
+	return nil
+}
+
+// onReached is called when the view has everything that was committed at a time. HasCaughtUp is true if this is the time
+// of the newest question.
+type onReached func(at time.Time, hasCaughtUp bool)
+
+// followLeader asks the leader for marks, and calls reached when the view gets to one, until the context ends.
+func (r *replication) followLeader(ctx context.Context, reached onReached) {
 	var pending pendingMarks
 	for {
-		pause := n.cfg.Stale.AskEvery
-		if mark, isValid := n.replication.askCommitMark(ctx); !isValid {
+		pause := r.cfg.Stale.AskEvery
+		if mark, isValid := r.askCommitMark(ctx); !isValid {
 			pending = nil
-		} else if pending.add(mark); n.followMarks(ctx, &pending) {
-			pause = 0 // followMarks has waited
+		} else if pending.add(mark); r.awaitMarks(ctx, &pending, reached) {
+			pause = 0 // awaitMarks has waited
 		}
 		if !env.Pause(ctx, pause) {
-			return nil
+			return
 		}
 	}
 }
 
-// markPoll is how often followMarks compares the view with the marks.
+// markPoll is how often awaitMarks compares the view with the marks.
 const markPoll = 10 * time.Millisecond
 
-// followMarks records each mark that the view reaches. It returns true if marks are left when the next question is due.
-func (n *Node) followMarks(ctx context.Context, pending *pendingMarks) (isBehind bool) {
-	for i := range max(1, int(n.cfg.Stale.AskEvery/markPoll)) {
-		index := n.replication.viewIndex()
+// awaitMarks waits until the view has reached all marks. It returns true if marks are left when the next question is due.
+func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, reached onReached) (isBehind bool) {
+	for i := range max(1, int(r.cfg.Stale.AskEvery/markPoll)) {
+		index := r.viewIndex()
 		// Applied also counts raft's own entries, which no view gets. But it reads the next entry of the log, which
 		// is a whole report under load. So it is called only every tenth time.
 		if i%10 == 0 && index < (*pending)[len(*pending)-1].index {
-			index = max(index, n.replication.raft.Applied())
+			index = max(index, r.raft.Applied())
 		}
 		if at, ok := pending.reach(index); ok {
-			n.setFresh(at, len(*pending) == 0)
+			reached(at, len(*pending) == 0)
 		}
 		if len(*pending) == 0 || !env.Pause(ctx, markPoll) {
 			return false
@@ -80,24 +104,6 @@ func (n *Node) followMarks(ctx context.Context, pending *pendingMarks) (isBehind
 // viewIndex returns the last index in the view that checks use. The state has an index earlier: after a snapshot, checks
 // use the old view until the new filter is built.
 func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
-
-// setFresh records that the view has everything that was committed at a time. HasCaughtUp is true if this is the time
-// of the newest question.
-func (n *Node) setFresh(at time.Time, hasCaughtUp bool) {
-	if err := n.keys.Missing(); err != nil {
-		if hasCaughtUp {
-			n.stop(err) // the epoch of the missing key is still open
-		}
-		return
-	}
-	n.checker.SetFresh(at)
-	if !hasCaughtUp {
-		return
-	}
-	if err := n.recovery.initial.finish(); err != nil {
-		n.log.Warn("it could not be saved that this node has caught up", "error", err)
-	}
-}
 
 // askCommitMark asks the leader for the index that a majority has committed. IsValid is false if there is no answer, or
 // if this node must not rely on it. For example, entries that are applied here were committed. So a leader that has
