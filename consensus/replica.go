@@ -200,6 +200,10 @@ type Replica struct {
 	reads chan chan error
 	turn  chan struct{} // held by the running call of Reconcile
 
+	// Start and Bootstrap may both call campaign while this server is still a follower. A second
+	// election would end the term of the first, and refuse the proposals of that moment.
+	firstElection sync.Once
+
 	// When raft shuts down, it does not answer the callers in its queues. So Stop first closes
 	// stopping, and waits for the pending calls.
 	stopping chan struct{}
@@ -335,7 +339,7 @@ func (r *Replica) campaign() {
 	}
 	order := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.cfg.ID)}}
 	if r.trans.check(order) == nil {
-		r.trans.deliver(raft.RPC{Command: order, RespChan: make(chan raft.RPCResponse, 1)})
+		r.firstElection.Do(func() { r.trans.deliver(raft.RPC{Command: order, RespChan: make(chan raft.RPCResponse, 1)}) })
 	}
 }
 
