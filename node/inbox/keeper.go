@@ -61,8 +61,9 @@ type Keeper struct {
 	watched         map[store.Key]watchedSubject
 	watchLists      map[risk.Kind]watchList
 	changedSubjects map[store.Key]struct{} // watched subjects whose listings have changed
+	absorbedSize    uint64                 // size of the ledger at the last call of Absorb
 
-	// undoneReports has the reports that were undone since the last successful call of updateWatched, by their listing.
+	// undoneReports has the undone reports whose subjects updateWatched has not seen yet, by their listing.
 	// Only Run uses this field.
 	undoneReports map[risk.ListingID]undoneReport
 	// imports has the known imports, by the index of each command that belongs to them. fills is the number of calls of
@@ -98,6 +99,7 @@ func (k *Keeper) Absorb(transaction *store.Cut) {
 		return // the node is still opening its state
 	}
 	k.mu.Lock()
+	k.absorbedSize = transaction.Head.Size
 	if len(k.watched) > 0 {
 		for _, list := range [][]store.Touched{transaction.Linked, transaction.Unlinked} {
 			for i := range list {
@@ -155,9 +157,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 func (k *Keeper) fill(ctx context.Context) error {
 	k.prepareImports()
 	size, alertCursor := k.Seen()
-	changedSubjects := k.takeChangedSubjects()
+	changes := k.takeChangedSubjects()
 	size, view, err := k.readLedger(ctx, size)
-	errs := []error{err, k.updateWatched(view, changedSubjects)}
+	errs := []error{err, k.updateWatched(view, changes)}
 	weightEvents, err := k.weightEvents(view)
 	errs = append(errs, err, k.putEvents(weightEvents...))
 	keyEvents, err := k.auditorKeyEvents(view)

@@ -24,6 +24,7 @@ type undoneReport struct {
 	reporter string      // empty if the institution itself has made the report
 	undoneBy string      // "hub" or "reporter"; empty if unknown
 	measure  risk.Advice // from the institution's feedback on the listing
+	undoLeaf uint64      // index of the undo in the ledger
 }
 
 // newUndoneReport describes a report that reporter has made and author has undone.
@@ -66,6 +67,7 @@ func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcom
 	var complaints []risk.ID
 	paymentEntries := k.paymentEntriesByListing()
 	changedListings, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(p.Reporter, author)
+	undone.undoLeaf = sizes.sizeBefore
 	for i, id := range p.Listings {
 		isMadeInRange := p.From <= id.Leaf && id.Leaf < p.To
 		if i >= len(outcomes) || outcomes[i].Status == risk.Refused || !isMadeInRange && outcomes[i].Status != risk.StatusRestored {

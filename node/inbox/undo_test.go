@@ -453,3 +453,24 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 		t.Errorf("after the next import: %v", e)
 	}
 }
+
+func TestEntryNamesAuthorOfUndoThatArrivesDuringFill(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	inbox.watchPhones(1)
+	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
+	requireNoError(t, inbox.fill(t.Context()))
+
+	// These are the steps of fill. The node applies the undo between the first two.
+	size, alertCursor := inbox.Seen()
+	changes := inbox.takeChangedSubjects()
+	inbox.Apply(inbox.Members[0], &risk.Undo{Reporter: inbox.Members[0].ID, From: id.Leaf, To: id.Leaf + 1, Listings: []risk.ListingID{id}}, nil, nil)
+	size, view, err := inbox.readLedger(t.Context(), size)
+	requireNoError(t, err)
+	requireNoError(t, inbox.updateWatched(view, changes))
+	requireNoError(t, inbox.See(size, alertCursor))
+
+	requireNoError(t, inbox.fill(t.Context()))
+	if entry := inbox.Get(phoneEntryID(0)); entry.What != "subject_cleared" || entry.UndoneBy != "reporter" {
+		t.Errorf("the entry is %s, undone by %q; want subject_cleared, undone by the reporter", entry.What, entry.UndoneBy)
+	}
+}

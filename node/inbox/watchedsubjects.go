@@ -240,9 +240,14 @@ func (k *Keeper) scheduleListedSubjects() {
 	}
 }
 
-// takeChangedSubjects returns the watched subjects with changed listings, and their epochs. It also clears the set of
-// these subjects.
-func (k *Keeper) takeChangedSubjects() map[store.Key]risk.Epoch {
+// subjectChanges has the watched subjects whose listings have changed.
+type subjectChanges struct {
+	epochs     map[store.Key]risk.Epoch // the subjects, each with the epoch of its token
+	ledgerSize uint64                   // changes by later commands are not included
+}
+
+// takeChangedSubjects returns the watched subjects with changed listings, and clears the set of these subjects.
+func (k *Keeper) takeChangedSubjects() subjectChanges {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	epochs := make(map[store.Key]risk.Epoch, len(k.changedSubjects))
@@ -252,14 +257,14 @@ func (k *Keeper) takeChangedSubjects() map[store.Key]risk.Epoch {
 		}
 	}
 	k.changedSubjects = map[store.Key]struct{}{}
-	return epochs
+	return subjectChanges{epochs, k.absorbedSize}
 }
 
 // updateWatched updates the entries of watched subjects whose listings have changed. It must be called
 // after readLedger, which finds the undone reports.
-func (k *Keeper) updateWatched(view *check.View, changedSubjects map[store.Key]risk.Epoch) error {
+func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	now := max(k.Now().UnixMilli(), view.Time)
-	reader := k.state.Reader()
+	reader, changedSubjects := k.state.Reader(), changes.epochs
 	retryLater := func(err error) error { // the next call of fill looks at all these subjects again
 		k.mu.Lock()
 		defer k.mu.Unlock()
@@ -293,7 +298,8 @@ func (k *Keeper) updateWatched(view *check.View, changedSubjects map[store.Key]r
 	if err := errors.Join(k.putEvents(events...), k.clearImportEntries(view, now)); err != nil {
 		return retryLater(err)
 	}
-	clear(k.undoneReports)
+	// readLedger may have read an undo that was applied after takeChangedSubjects. The next call gets its subjects.
+	maps.DeleteFunc(k.undoneReports, func(_ risk.ListingID, undone undoneReport) bool { return undone.undoLeaf < changes.ledgerSize })
 	return nil
 }
 
