@@ -8,23 +8,23 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// AllSheets is the sheet name with which the reader reads all sheets that have a table, one after
-// the other. The tables must have the same columns.
+// AllSheets is a special sheet name that selects every sheet with a table. The sheets are read in
+// order and must have the same columns.
 const AllSheets = "all"
 
-// sheetLineStep is added to the line numbers once for each further sheet, so that a line number
-// shows the sheet and the row: line 20000003 is row 3 of the second sheet. No sheet has so many
-// rows.
+// sheetLineStep encodes the sheet in a line number. Rows of sheet n, for n > 1, are offset by
+// n*sheetLineStep, so line 20000003 is row 3 of the second sheet. The step exceeds the row limit of
+// a sheet.
 const sheetLineStep = 10_000_000
 
 // laterSheet is a sheet that is read after the first sheet.
 type laterSheet struct {
 	*RowReader
-	columnIndexes []int // the columns of the first sheet, as indexes in this sheet
+	columnIndexes []int // maps the first sheet's columns to this sheet's
 }
 
-// openOtherSheets opens all other sheets before any row of the first sheet is used. So an import notices a sheet with
-// different columns before it sends its first command.
+// openOtherSheets opens the remaining sheets up front, so that an import detects mismatched columns
+// before it sends anything.
 func (r *RowReader) openOtherSheets(o RowOptions) error {
 	if r.lines == nil || r.lines.rows == nil || r.format != FormatCSV {
 		return bilingual.Errorf("%s 用于读取工作簿中的各个表，而该文件没有工作表，请去掉 --sheet",
@@ -52,8 +52,8 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 	return nil
 }
 
-// matchColumns returns the index of each wanted column among the columns of another sheet. It
-// returns nil if the sheets do not have the same fields.
+// matchColumns returns the index in columns of each wanted column. It returns nil unless both
+// slices contain the same fields.
 func matchColumns(wanted, columns []Column) []int {
 	if len(wanted) != len(columns) {
 		return nil
@@ -80,8 +80,7 @@ func columnTitles(columns []Column) string {
 	return strings.Join(names, ", ")
 }
 
-// nextTableRow returns the next row of a table. After the last row of a sheet comes the first row
-// of the next sheet.
+// nextTableRow returns the next row, moving on to the next sheet when the current sheet ends.
 func (r *RowReader) nextTableRow() (Row, error) {
 	for {
 		if r.sheetIndex == 0 {
@@ -103,15 +102,15 @@ func (r *RowReader) nextTableRow() (Row, error) {
 		row.Line += (r.sheetIndex + 1) * sheetLineStep
 		if cells := row.Cells; cells != nil {
 			row.Cells = make([]string, len(next.columnIndexes))
-			for i, at := range next.columnIndexes {
-				row.Cells[i] = cells[at]
+			for i, index := range next.columnIndexes {
+				row.Cells[i] = cells[index]
 			}
 		}
 		return row, err
 	}
 }
 
-// describeSheets names the sheets of a workbook that are read.
+// describeSheets describes the sheets being read, for messages.
 func (r *RowReader) describeSheets() string {
 	if len(r.laterSheets) == 0 {
 		return fmt.Sprintf("the sheet %q of a workbook", r.lines.sheet)
@@ -119,8 +118,8 @@ func (r *RowReader) describeSheets() string {
 	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
-// UnreadTables returns the names of the sheets that have a table and are not read, except white
-// lists.
+// UnreadTables returns the names of skipped sheets that contain a table. Sheets named as white
+// lists are not included.
 func (r *RowReader) UnreadTables() []string {
 	if r.lines == nil {
 		return nil

@@ -10,31 +10,30 @@ import (
 )
 
 var (
-	// binaryFraction matches a number with a decimal point and perhaps an exponent, as programs
-	// write a float64.
+	// binaryFraction matches a formatted float64: a decimal point and an optional exponent.
 	binaryFraction = regexp.MustCompile(`^-?[0-9]+\.[0-9]+(E-?[0-9]+)?$`)
-	// commaGrouped matches a number with commas between its thousands: 1,250.50.
+	// commaGrouped matches commas as thousands separators: 1,250.50.
 	commaGrouped = regexp.MustCompile(`^-?[0-9]{1,3}(,[0-9]{3})+(\.[0-9]+)?$`)
-	// decimalComma matches a number with a comma before one or two decimals, and perhaps points or
-	// spaces between its thousands: 1.250,50.
+	// decimalComma matches a decimal comma, with optional points or spaces as thousands separators:
+	// 1.250,50.
 	decimalComma = regexp.MustCompile(`^(-?(?:[0-9]+|[0-9]{1,3}(?:[. ][0-9]{3})+)),([0-9]{1,2})$`)
-	// spaceGrouped matches a number with spaces between its thousands: 1 250.50.
+	// spaceGrouped matches spaces as thousands separators: 1 250.50.
 	spaceGrouped = regexp.MustCompile(`^-?[0-9]{1,3}( [0-9]{3})+(\.[0-9]+)?$`)
 	// exponentForm matches a large number with an exponent: 1.25E7, or 1.2505E+03.
 	exponentForm = regexp.MustCompile(`^(-?[0-9])\.([0-9]+)E(\+?)([0-9]{1,2})$`)
 )
 
-// maxAmountDecimals is the largest number of decimals in an amount. No currency has more.
+// maxAmountDecimals is the most decimal places that any currency uses.
 const maxAmountDecimals = 4
 
-// RemoveRoundingError removes the rounding error of a binary fraction: a spreadsheet saves 4.35 as
-// 4.3499999999999996. An amount that still has more decimals than any currency is returned
-// unchanged, because the right amount is not known.
+// RemoveRoundingError removes floating-point noise: a spreadsheet saves 4.35 as 4.3499999999999996.
+// If rounding still leaves too many decimal places for any currency, the amount is returned
+// unchanged.
 func RemoveRoundingError(amount string) string {
 	if len(strings.TrimLeft(amount, "-0.")) <= sheetDigits || !binaryFraction.MatchString(amount) {
 		return amount
 	}
-	if _, decimals, _ := strings.Cut(amount, "."); len(decimals) <= 2 { // a total of years has more digits than a sheet
+	if _, decimals, _ := strings.Cut(amount, "."); len(decimals) <= 2 { // a large exact total, not noise
 		return amount
 	}
 	number, err := strconv.ParseFloat(amount, 64)
@@ -48,9 +47,8 @@ func RemoveRoundingError(amount string) string {
 	return rounded
 }
 
-// normaliseAmount removes separators of thousands and rounding errors, and writes a point before
-// the decimals. The sign of a currency stays, because a later step compares it with the column of
-// currencies.
+// normaliseAmount removes thousands separators and rounding errors, and converts a decimal comma to
+// a point. It keeps a currency sign, which is later compared with the currency column.
 func normaliseAmount(amount string) string {
 	switch {
 	case commaGrouped.MatchString(amount), spaceGrouped.MatchString(amount):
@@ -63,10 +61,11 @@ func normaliseAmount(amount string) string {
 	return RemoveRoundingError(amount)
 }
 
-// removeExponent writes an amount without its exponent if the amount has all its digits. An amount
-// such as 1.23457E+11, which a spreadsheet has rounded, is returned unchanged, and is refused
-// later. The result has at least one decimal. It shows that the amount is in yuan, because a
-// program writes a whole number of fen without an exponent.
+// removeExponent converts an amount from exponent notation to plain digits. An amount that lost
+// digits, such as 1.23457E+11, is returned unchanged and rejected later.
+//
+// A converted amount always has a decimal point, which marks it as yuan. It cannot be in fen
+// (cents), because programs write integers without an exponent.
 func removeExponent(amount string) string {
 	parts := exponentForm.FindStringSubmatch(amount)
 	if parts == nil {
@@ -82,10 +81,10 @@ func removeExponent(amount string) string {
 	return first + digits[:exponent] + "." + cmp.Or(decimals, "0")
 }
 
-// emptyAmounts empties amounts such as N/A if another column of the row has the amount. Otherwise
-// the cell stays, and the row is refused later, because a payment with an unknown amount must not
-// be checked as a payment without an amount.
-func (r *RowReader) emptyAmounts(cells []string) {
+// clearMissingAmounts clears amount cells such as N/A if another column supplies the amount.
+// Otherwise it keeps the cell so that the row is rejected later. An unknown amount must not be
+// treated as no amount.
+func (r *RowReader) clearMissingAmounts(cells []string) {
 	hasAmount := false
 	for i, cell := range cells {
 		hasAmount = hasAmount || r.cells.types[i] == amountCell && cell != "" && !token.IsMissing(cell)
@@ -101,9 +100,8 @@ func (r *RowReader) emptyAmounts(cells []string) {
 // finds no value.
 func isFailedFormula(cell string) bool { return strings.EqualFold(cell, "#N/A") }
 
-// RowsWithoutAmount returns the number of rows with an empty amount that were read so far. In JSON, a row
-// may lack the key. If no row has an amount, the file is taken for one without amounts, and the
-// result is 0.
+// RowsWithoutAmount returns how many of the rows read so far have no amount. It returns 0 for a
+// JSON file in which no row has an amount, since such a file simply does not use amounts.
 func (r *RowReader) RowsWithoutAmount() int {
 	if r.format == FormatNDJSON && !r.amounts.hasAny {
 		return 0

@@ -18,7 +18,7 @@ func TestAmountIsReadWithDecimalsAndSignOfItsCell(t *testing.T) {
 			styles: `<numFmts><numFmt numFmtId="180" formatCode="` + escaped.String() + `"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="180"/></cellXfs>`}
 		rows := readAll(t, bytes.NewReader(book.pack(t)), RowOptions{Format: FormatCSV, Guess: true, Fields: strings.Fields("transaction_id amount amount_decimal")})
 		if len(rows) != 1 || rows[0] != "T-1|"+want+"|60000" {
-			t.Errorf("%s: %q", format, rows)
+			t.Errorf("format %s: got rows %q", format, rows)
 		}
 	}
 }

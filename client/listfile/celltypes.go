@@ -16,38 +16,37 @@ import (
 type cellType uint8
 
 const (
-	wordCell       cellType = iota // a code or a word from a fixed list, such as CNY or deny
-	textCell                       // text for people; its wide characters and quotes are kept
-	identifierCell                 // an identifier of a subject
+	keywordCell    cellType = iota // a code or a word from a fixed list, such as CNY or deny
+	textCell                       // free text; full-width characters are kept
+	identifierCell                 // a phone number, card number or the like
 	numberCell                     // the number of a payment, an order or a decision
 	countryCell
 	amountCell
 	levelCell
 	timeCell
-	endCell // a time, or a period that begins now
+	expiryCell // an expiry: a time, or a period from now
 )
 
 var cellTypes = map[string]cellType{
 	"transaction_id": numberCell, "decision_id": numberCell, "order": numberCell, "amount": amountCell, "amount_decimal": amountCell,
-	"country": countryCell, "payer_country": countryCell, "level": levelCell, "expires": endCell,
+	"country": countryCell, "payer_country": countryCell, "level": levelCell, "expires": expiryCell,
 	"note": textCell, "note_zh": textCell, "legal_basis": textCell, "exit_how": textCell, "exit_papers": textCell, "exit_whom": textCell,
 	"reference": textCell, "category": textCell, "partner": textCell,
 }
 
-// cellReader has the types of the columns, and the data for reading their times.
+// cellReader holds the column types and the state needed to parse times.
 type cellReader struct {
 	types       []cellType
-	zone        *time.Location // zone for times without a zone; nil is this machine's zone
-	hasZoneless bool           // times without a zone were read
-	// Indexes of the columns transaction_date and time; -1 if the column is missing.
+	zone        *time.Location // default zone; nil means time.Local
+	hasZoneless bool           // a time without a zone has been read
+	// Indexes of the "transaction_date" and "time" columns, or -1 if absent.
 	date, time int
 }
 
-// setTypes sets the types of the columns.
 func (c *cellReader) setTypes(columns []Column) {
 	c.types, c.date, c.time = make([]cellType, len(columns)), -1, -1
 	for i, column := range columns {
-		c.types[i] = typeOf(column.Field)
+		c.types[i] = cellTypeForField(column.Field)
 		switch column.Field {
 		case "transaction_date":
 			c.date = i
@@ -57,22 +56,21 @@ func (c *cellReader) setTypes(columns []Column) {
 	}
 }
 
-func typeOf(field string) cellType {
-	switch t, known := cellTypes[field]; {
-	case known:
+func cellTypeForField(field string) cellType {
+	switch t, ok := cellTypes[field]; {
+	case ok:
 		return t
 	case isSubject(field):
 		return identifierCell
 	case timeFields[field]:
 		return timeCell
 	}
-	return wordCell
+	return keywordCell
 }
 
-// normaliseRow writes the cells of a row in their normal form, which depends on the type of the column. It removes
-// the marks that programs put around a value. It empties cells such as N/A, which say only that there is no value. A
-// cell that it cannot read stays unchanged, and is refused when its field is read. The cells of published lists, such
-// as sanctions lists, have their normal form already.
+// normaliseRow normalises each cell according to its column type. It strips quotation marks and
+// clears null markers such as N/A. Invalid cells are left for the caller to reject. Rows of
+// published sanctions lists are already normalised.
 func (r *RowReader) normaliseRow(row *Row) {
 	if r.parties != nil {
 		return
@@ -87,26 +85,25 @@ func (r *RowReader) normaliseRow(row *Row) {
 			return
 		}
 		if cell != "" && r.cells.types[i] != identifierCell {
-			row.Cells[i] = r.cells.types[i].read(cell)
+			row.Cells[i] = r.cells.types[i].normalise(cell)
 		} else if strings.IndexByte(cell, ',') > 0 {
 			row.Cells[i] = removeCommas(cell)
 		}
 	}
-	r.emptyMissing(row.Cells)
-	r.emptyAmounts(row.Cells)
+	r.clearMissingIdentifiers(row.Cells)
+	r.clearMissingAmounts(row.Cells)
 }
 
-// emptyMissing empties the cells of identifier columns that only say that there is no identifier,
-// such as N/A. If the row has no other identifier, the first of these cells stays, so that the row
-// is refused with this text in the error.
-func (r *RowReader) emptyMissing(cells []string) {
+// clearMissingIdentifiers clears identifier cells that contain a null marker such as N/A. If the
+// row has no real identifier, the first marker is kept so that the error message can quote it.
+func (r *RowReader) clearMissingIdentifiers(cells []string) {
 	first, hasIdentifier := -1, false
 	for i, cell := range cells {
 		switch {
 		case cell == "" || r.cells.types[i] != identifierCell:
-		case removeMarks(cell) == "":
+		case stripQuotes(cell) == "":
 			cells[i] = ""
-		case r.isPayments && isFailedFormula(removeMarks(cell)): // the formula found no party; the row is refused later
+		case r.isPayments && isFailedFormula(stripQuotes(cell)): // keep it, so the row is rejected later
 		case !token.IsMissingNumber(token.TrimQuotationMarks(cell)):
 			hasIdentifier = true
 		case first < 0:
@@ -120,10 +117,10 @@ func (r *RowReader) emptyMissing(cells []string) {
 	}
 }
 
-// read returns the normal form of a cell.
-func (t cellType) read(cell string) string {
+// normalise returns the canonical form of a cell.
+func (t cellType) normalise(cell string) string {
 	if t == textCell {
-		if cell = removeMarks(strings.TrimFunc(cell, isInvisible)); token.IsMissing(cell) {
+		if cell = stripQuotes(strings.TrimFunc(cell, isInvisible)); token.IsMissing(cell) {
 			return ""
 		}
 		return cell
@@ -131,10 +128,10 @@ func (t cellType) read(cell string) string {
 	cell = normaliseCell(cell)
 	switch {
 	case t == countryCell && strings.EqualFold(cell, "NA"), // the code of Namibia, and not "not available"
-		t == amountCell && token.IsMissing(cell), t != numberCell && isFailedFormula(cell): // see emptyAmounts
+		t == amountCell && token.IsMissing(cell), t != numberCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
 	case token.IsMissing(cell), t == numberCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
-		(t == timeCell || t == endCell) && strings.HasPrefix(cell, "0000-00-00"): // MySQL writes this for a missing date
+		(t == timeCell || t == expiryCell) && strings.HasPrefix(cell, "0000-00-00"): // MySQL writes this for a missing date
 		return ""
 	}
 	switch t {
@@ -150,15 +147,15 @@ func (t cellType) read(cell string) string {
 	return cell
 }
 
-// isTooNarrow reports whether a cell is ####, which a spreadsheet shows if a number does not fit
-// into the column. A row with such a cell is refused. There are two exceptions: a text, and the
-// number of a payment, because a payment can be checked without its number.
+// isTooNarrow reports whether a cell is ####, which spreadsheets display when a number does not fit
+// its column. normaliseRow rejects such cells, except in free text and in the optional transaction
+// ID.
 func isTooNarrow(cell string) bool { return len(cell) > 2 && strings.Trim(cell, "#") == "" }
 
 func isLetterOrDigit(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
 
-// normaliseCell removes marks and invisible characters, and replaces wide characters by narrow
-// ones.
+// normaliseCell strips quotation marks and invisible characters, and converts full-width characters
+// to ASCII.
 func normaliseCell(cell string) string {
 	for i := range len(cell) {
 		if cell[i] >= utf8.RuneSelf {
@@ -170,18 +167,19 @@ func normaliseCell(cell string) string {
 	if cell == "" {
 		return ""
 	}
-	return removeMarks(cell)
+	return stripQuotes(cell)
 }
 
-// removeMarks removes the marks around a value. A cell that has only marks becomes empty.
-func removeMarks(cell string) string {
+// stripQuotes strips the quoting around a value, as in ="0042". A cell of nothing but quotes
+// becomes empty.
+func stripQuotes(cell string) string {
 	if cell = token.TrimQuotationMarks(cell); strings.Trim(cell, "'\"`=") == "" {
 		return ""
 	}
 	return cell
 }
 
-// isInvisible reports whether a character is invisible at the end of a text.
+// isInvisible reports whether c is white space or a zero-width character.
 func isInvisible(c rune) bool { return unicode.IsSpace(c) || dropInvisible(c) < 0 }
 
 // dropInvisible returns -1 for format characters and variation selectors, so that strings.Map
@@ -193,7 +191,7 @@ func dropInvisible(c rune) rune {
 	return c
 }
 
-// removeCommas removes the commas that a spreadsheet shows between the thousands of a number.
+// removeCommas removes thousands separators from an integer of seven or more digits.
 func removeCommas(number string) string {
 	if digits := token.TrimQuotationMarks(number); len(digits) > len("999,999") && commaGrouped.MatchString(digits) && !strings.Contains(digits, ".") {
 		return strings.ReplaceAll(digits, ",", "")
@@ -201,8 +199,8 @@ func removeCommas(number string) string {
 	return number
 }
 
-// removePointZeros removes the point and the zeros after a number, as in 4711.0. Programs write
-// them if they take an identifier for a quantity.
+// removePointZeros turns 4711.0 into 4711. The suffix appears when a program treats an identifier
+// as a float.
 func removePointZeros(number string) string {
 	if whole, zeros, hasPoint := strings.Cut(number, "."); hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {
 		return whole
@@ -210,10 +208,10 @@ func removePointZeros(number string) string {
 	return number
 }
 
-// NormaliseOrderNumber returns the number of a payment or an order in its normal form. It returns an empty
-// text for a cell that only says that there is no number, such as null or 0.
-func NormaliseOrderNumber(text string) string { return numberCell.read(text) }
+// NormaliseOrderNumber returns the canonical form of a payment or order number. It returns "" for
+// null markers such as null or 0.
+func NormaliseOrderNumber(text string) string { return numberCell.normalise(text) }
 
-// NormaliseText returns a number or an identifier without invisible characters and the marks that programs
-// put around it, and with narrow characters in place of wide ones.
+// NormaliseText strips quotation marks and invisible characters from a number or identifier, and
+// converts full-width characters to ASCII.
 func NormaliseText(text string) string { return normaliseCell(text) }

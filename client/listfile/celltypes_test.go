@@ -76,8 +76,7 @@ func TestUnknownAmountStaysUnlessAnotherColumnHasAmount(t *testing.T) {
 	}
 }
 
-// The marks that programs put around a value do not change how the cell is read.
-func TestMarksAroundCellAreIgnored(t *testing.T) {
+func TestQuotesAroundCellAreIgnored(t *testing.T) {
 	values := map[string]string{
 		"amount": `[1-9][0-9]{0,7}(\.[0-9]{2})?`, "transaction_id": `[A-Z][A-Za-z0-9-]{3,20}`, "currency": `[A-Z]{3}`, "level": `[123]|高|low`, "expires": `20[3-8][0-9]-0[1-9]-1[0-9]|[1-9]0d`,
 		"time": `20[0-9][0-9]-0[1-9]-1[0-9] 1[0-9]:[0-5][0-9]:[0-5][0-9]`, "note": `[a-z]{3,9}( [a-z]{3,9}){0,3}`,
@@ -110,16 +109,15 @@ func TestUsedZoneIsReported(t *testing.T) {
 	}
 }
 
-// FuzzNormalisedCell checks that normalising a cell twice has the same result as normalising it
-// once.
+// FuzzNormalisedCell checks that normalisation is idempotent.
 func FuzzNormalisedCell(f *testing.F) {
 	for _, seed := range []string{"`12.50", `="a"`, "'‘x", "4.3499999999999996", "高", "永久", "2026/1/2 3:04", "\u200b", "''", `"""`, "NA"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for kind := wordCell; kind <= endCell; kind++ {
-			if normalised := kind.read(text); kind.read(normalised) != normalised {
-				t.Fatalf("type %d: %q is read as %q, and this as %q", kind, text, normalised, kind.read(normalised))
+		for kind := keywordCell; kind <= expiryCell; kind++ {
+			if normalised := kind.normalise(text); kind.normalise(normalised) != normalised {
+				t.Fatalf("type %d: %q normalises to %q, then to %q", kind, text, normalised, kind.normalise(normalised))
 			}
 		}
 	})

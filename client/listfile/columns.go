@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// knownTitles returns a function that reports whether a column with a given title can be used.
-func (r *RowReader) knownTitles(o *RowOptions) func(title string) bool {
+// titleMatcher returns a function that reports whether the reader recognises a column title.
+func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 	fields := map[string]bool{}
 	for _, field := range o.Fields {
 		fields[field] = true
@@ -24,25 +24,26 @@ func (r *RowReader) knownTitles(o *RowOptions) func(title string) bool {
 // sameTitle reports whether two titles are equal or mean the same field.
 func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 
-// mapColumns finds the columns that the user has named, and the fields of all other columns.
+// mapColumns maps column titles to fields. It applies the user's explicit mappings first and infers
+// the rest.
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	r.Columns = nil
 	var helpers []helperColumn
 	for _, c := range o.Columns {
-		at := slices.Index(titles, c.Name)
-		if at < 0 {
-			at = slices.IndexFunc(titles, func(title string) bool { return sameTitle(c.Name, title) })
+		col := slices.Index(titles, c.Name)
+		if col < 0 {
+			col = slices.IndexFunc(titles, func(title string) bool { return sameTitle(c.Name, title) })
 		}
-		if at < 0 {
+		if col < 0 {
 			return bilingual.Errorf("表头中没有列 %q；现有的列：%s", "column: %q is not in the header; it has %s", c.Name, strings.Join(titles, ", "))
 		}
 		if slices.Contains(o.Fields, c.Field) {
-			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[at])), append(r.columnIndexes, at)
+			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
 		} else {
-			helpers = append(helpers, helperColumn{Column: c, index: at})
+			helpers = append(helpers, helperColumn{Column: c, index: col})
 		}
 	}
-	r.namedCount = len(r.Columns)
+	r.mappedCount = len(r.Columns)
 	if err := r.findFields(titles, helpers, o); err != nil {
 		return err
 	}
@@ -55,11 +56,12 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	return r.adjustKind(o, nil)
 }
 
-// findFields finds the fields of the columns that the user has not named. If the user has named a
-// column of identifiers, an import of a list uses no other identifiers, because the phone in a list
-// of merchants may be a clerk's. A payment is checked with all its identifiers.
+// findFields infers the fields of the columns that the user did not map.
+//
+// When importing a list, mapping one identifier column disables all the others: the phone number in
+// a list of merchants may belong to a clerk. For payments, every identifier column is used.
 func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOptions) error {
-	hasNamed := slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) })
+	hasMappedIdentifier := slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) })
 	outranked, err := r.findOutranked(titles, o)
 	if err != nil {
 		return err
@@ -68,26 +70,26 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	if err != nil {
 		return err
 	}
-	hasSeveral := r.hasSeveralNumbers(titles, o)
-	for at, title := range titles {
+	ambiguousID := r.hasAmbiguousIDColumn(titles, o)
+	for col, title := range titles {
 		field := o.field(title)
 		switch {
-		case slices.Contains(r.columnIndexes, at) || strings.TrimSpace(title) == "" || outranked[at] || slices.ContainsFunc(helpers, func(a helperColumn) bool { return a.index == at }):
-		case slices.Contains(unlisted, at):
+		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helpers, func(a helperColumn) bool { return a.index == col }):
+		case slices.Contains(unlisted, col):
 			r.Unused = append(r.Unused, title)
 		case !slices.Contains(o.Fields, field):
-			if other := o.helperField(title); other != "" {
-				helpers = append(helpers, helperColumn{Column: Column{Name: title, Field: other}, index: at})
+			if helperField := o.helperField(title); helperField != "" {
+				helpers = append(helpers, helperColumn{Column: Column{Name: title, Field: helperField}, index: col})
 				continue
 			}
 			if err := r.refuseMisspelt(title, field, o); err != nil {
 				return err
 			}
 			r.Unused = append(r.Unused, title)
-		case hasNamed && !o.Repeat && isIdentifier(field) || hasSeveral && field == "transaction_id":
+		case hasMappedIdentifier && !o.Repeat && isIdentifier(field) || ambiguousID && field == "transaction_id":
 			r.Unused = append(r.Unused, title)
-		case !r.has(field) || o.Repeat && isSubject(field):
-			r.Columns, r.columnIndexes = append(r.Columns, Column{Name: title, Field: field}), append(r.columnIndexes, at)
+		case !r.hasField(field) || o.Repeat && isSubject(field):
+			r.Columns, r.columnIndexes = append(r.Columns, Column{Name: title, Field: field}), append(r.columnIndexes, col)
 		case o.Repeat:
 			if err := r.refuseSecondColumn(title, field, o); err != nil {
 				return err
@@ -110,42 +112,42 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	return r.setVictimRole(titles)
 }
 
-// hasSeveralNumbers reports whether several columns can have the payment numbers, and the user has
-// named other columns but none of these. The payments are then read without a number.
-func (r *RowReader) hasSeveralNumbers(titles []string, o *RowOptions) bool {
-	columns := 0
+// hasAmbiguousIDColumn reports whether several columns could be the transaction ID while the user
+// mapped only other fields. The payments are then read without an ID.
+func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
+	count := 0
 	for _, title := range titles {
 		if o.field(title) == "transaction_id" {
-			columns++
+			count++
 		}
 	}
-	return o.Repeat && len(o.Columns) > 0 && !r.has("transaction_id") && columns > 1
+	return o.Repeat && len(o.Columns) > 0 && !r.hasField("transaction_id") && count > 1
 }
 
-// refuseMisspelt returns an error if a title is nearly the name of a field. There is no error if
-// the user has named columns, because the user has then seen the titles.
+// refuseMisspelt returns an error if a title looks like a misspelt field name. It skips the test if
+// the user mapped any column, since the user has then reviewed the titles.
 func (r *RowReader) refuseMisspelt(title, field string, o *RowOptions) error {
-	similar := slices.IndexFunc(o.Fields, func(f string) bool { return len(f) > 3 && Misspelt(f, field) })
-	if similar < 0 || len(o.Columns) > 0 {
+	similarIndex := slices.IndexFunc(o.Fields, func(f string) bool { return len(f) > 3 && Misspelt(f, field) })
+	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
 	}
 	return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q；如指 %s，请改用该名称，否则请用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q is not a field; if %s is meant, write that, and if not, name the columns to use with --column NAME=FIELD", r.headerLine, title, o.Fields[similar])
+		"line %d: header: %q is not a field; if %s is meant, write that, and if not, name the columns to use with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
 }
 
-// refuseSecondColumn returns an error if two columns have the same field of a payment, unless the
-// user has named the first column.
+// refuseSecondColumn returns the error for a second column with the same payment field. It returns
+// nil if the user mapped the first column explicitly.
 func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error {
 	first := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field })
-	if first < r.namedCount {
+	if first < r.mappedCount {
 		return nil
 	}
 	return bilingual.Errorf("第 %d 行（表头）：%q 和 %q 都是 %s；请删除其中一列，或用 --column 列名=字段 指定要使用的列",
 		"line %d: header: %q and %q are both %s; take one out, or name the columns to use with --column NAME=FIELD", r.headerLine, r.Columns[first].Name, title, field)
 }
 
-// field returns the field that a title means in this file. The identifiers of payments have a role,
-// as in payee.phone, and the identifiers of lists have none.
+// field returns the field for a column title. In payment files, identifier fields carry a role
+// prefix, as in payee.phone. In lists they do not.
 func (o *RowOptions) field(title string) string {
 	field := FieldOf(title)
 	for _, name := range []string{PlainTitle(title), field} {
@@ -153,20 +155,20 @@ func (o *RowOptions) field(title string) string {
 			return field
 		}
 	}
-	if other := paymentTitles[PlainTitle(title)]; other != "" && slices.Contains(o.Fields, "payer_country") {
-		return other
+	if paymentField := paymentTitles[PlainTitle(title)]; paymentField != "" && slices.Contains(o.Fields, "payer_country") {
+		return paymentField
 	}
-	if !slices.Contains(o.Fields, field) && o.resultAskedFor(title) != "" {
+	if !slices.Contains(o.Fields, field) && o.resultForYes(title) != "" {
 		return "result"
 	}
 	if role, name, hasRole := strings.Cut(field, "."); hasRole && !slices.Contains(o.Fields, field) {
-		if role+"." == ofStaff {
+		if role+"." == staffPrefix {
 			return title
 		}
 		if paymentRoles[role] != "" && o.Repeat {
 			return paymentRoles[role] + name
 		}
-		if withRole := role + "_" + name; slices.Contains(o.Fields, withRole) { // country would be the payee's
+		if withRole := role + "_" + name; slices.Contains(o.Fields, withRole) { // plain "country" means the payee's country
 			return withRole
 		}
 		return name
@@ -180,7 +182,7 @@ func (o *RowOptions) field(title string) string {
 // payeeKinds are the kinds of identifiers that only a payee has.
 var payeeKinds = map[string]bool{"merchant": true, "terminal": true, "store": true}
 
-// InYuan reports whether the title of the amounts says that they are in yuan.
+// InYuan reports whether the table declares its amounts to be in yuan.
 func (r *RowReader) InYuan() bool { return r.isInYuan }
 
 func inYuan(title string) bool {
@@ -188,8 +190,8 @@ func inYuan(title string) bool {
 	return !strings.Contains(title, "分") && (strings.Contains(title, "元") || strings.Contains(title, "yuan"))
 }
 
-// isSubject reports whether a field is an identifier, with or without a role in a payment. A
-// payment can have several columns of identifiers, but only one column for each other field.
+// isSubject reports whether a field is an identifier, with or without a role prefix. These are the
+// only fields that a payment may have several columns for.
 func isSubject(field string) bool {
 	_, kind, hasRole := strings.Cut(field, ".")
 	return hasRole && isIdentifier(kind) || isIdentifier(field)
@@ -200,11 +202,11 @@ func isIdentifier(field string) bool {
 	return err == nil || field == "value"
 }
 
-// Format returns the format of the file, which the reader may have recognised itself.
+// Format returns the format of the file, whether specified or detected.
 func (r *RowReader) Format() Format { return r.format }
 
-// Form describes the form in which the file was saved, such as "GB 18030, semicolons, header in
-// line 3". It is empty for a CSV file in UTF-8 with commas and the header in its first line.
+// Form describes how the file was saved, such as "GB 18030, semicolons, header in line 3". It
+// returns "" for a comma-separated UTF-8 file with the header in its first line.
 func (r *RowReader) Form() string {
 	var parts []string
 	if r.lines == nil {
@@ -233,7 +235,7 @@ func isRemark(text string) bool {
 	return text == "" || text[0] == '#' || text[0] == ';' || strings.HasPrefix(text, "//")
 }
 
-// removeComment removes a comment after an identifier and a space.
+// removeComment removes a trailing comment, which must be preceded by a space or tab.
 func removeComment(text string) string {
 	for i := 1; i < len(text); i++ {
 		if c := text[i]; (c == '#' || c == ';' || c == '/' && strings.HasPrefix(text[i:], "//")) && (text[i-1] == ' ' || text[i-1] == '\t') {
@@ -243,12 +245,12 @@ func removeComment(text string) string {
 	return text
 }
 
-// ReplaceableColumns returns the identifier columns of a list that would no longer be used if the user
-// named another identifier column.
+// ReplaceableColumns returns the inferred identifier columns of a list. Mapping any identifier
+// column explicitly would disable them.
 func (r *RowReader) ReplaceableColumns() (columns []Column) {
 	for i, c := range r.Columns {
 		if isIdentifier(c.Field) && r.isList {
-			if i < r.namedCount {
+			if i < r.mappedCount {
 				return nil
 			}
 			columns = append(columns, c)

@@ -17,7 +17,7 @@ func TestNumbersInFormulasAreRead(t *testing.T) {
 	} {
 		rec := record{text: text}
 		if rec.parse(','); !slices.Equal(rec.fields, want) || (rec.fault == nil) != (want != nil) {
-			t.Errorf("%s: %q (%s), want %q", text, rec.fields, rec.fault, want)
+			t.Errorf("%s: got %q (%s), want %q", text, rec.fields, rec.fault, want)
 		}
 	}
 }

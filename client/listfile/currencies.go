@@ -12,11 +12,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A table may name the currency of its amounts in their title, 金额(美元), or above its header, 单位：美元.
-// If such amounts were read as yuan, they would look right, but would be too small.
+// A table may declare its currency in a column title, such as 金额(美元) for US dollars, or in a line
+// above the header. Ignoring the declaration would silently treat the amounts as yuan.
 
-// currencyWords are names and signs of currencies. Longer names come first, so that US$ is not read
-// as $.
+// currencyWords maps currency names and signs to ISO codes. Longer names come first, so that US$ is
+// not read as $.
 var currencyWords = []struct{ names, codes string }{
 	{"美元 美金 us$ usd$", "USD"}, {"新台币 台币 nt$", "TWD"}, {"新加坡元 新加坡币 新币 s$", "SGD"}, {"澳门元 澳门币 mop$", "MOP"}, {"新西兰元 纽元 nz$", "NZD"},
 	{"港元 港币 港幣 港纸 hk$", "HKD"}, {"欧元 歐元 € euros", "EUR"}, {"日元 日圆 日圓 日币 yen", "JPY"}, {"英镑 英鎊 £", "GBP"}, {"韩元 韩币 韩圆 ₩", "KRW"}, {"泰铢 ฿", "THB"},
@@ -24,22 +24,22 @@ var currencyWords = []struct{ names, codes string }{
 	{"$", "USD HKD SGD AUD CAD NZD TWD MOP"}, {"¥", "CNY JPY"},
 }
 
-// usualCodes are currency codes that are also recognised in small letters. Other codes in small
-// letters, such as all and top, may be words.
+// usualCodes are the currency codes that are also recognised in lower case. The rest must be upper
+// case, because codes such as ALL and TOP are also English words.
 var usualCodes = strings.Fields("cny rmb cnh usd eur hkd jpy gbp krw thb sgd myr twd aud cad nzd chf")
 
-// FindCurrencies returns the codes of the currencies that a title can mean. There are several if it
-// has a sign such as $. The result is empty if the title names no currency, or contradicts itself.
+// FindCurrencies returns the currency codes that a title could refer to. A sign such as $ yields
+// several codes. The result is empty if the title mentions no currency or conflicting currencies.
 func FindCurrencies(title string) (codes []string) {
-	narrowTo := func(found ...string) {
+	narrowTo := func(candidates ...string) {
 		if codes == nil {
-			codes = found
+			codes = candidates
 		} else {
-			codes = slices.DeleteFunc(codes, func(code string) bool { return !slices.Contains(found, code) })
+			codes = slices.DeleteFunc(codes, func(code string) bool { return !slices.Contains(candidates, code) })
 		}
 	}
-	plain := norm.NFKC.String(title)
-	lower := strings.ToLower(plain)
+	normalised := norm.NFKC.String(title)
+	lower := strings.ToLower(normalised)
 	for _, entry := range currencyWords {
 		for word := range strings.FieldsSeq(entry.names) {
 			if strings.Contains(lower, word) {
@@ -48,10 +48,10 @@ func FindCurrencies(title string) (codes []string) {
 			}
 		}
 	}
-	hasWords := strings.ContainsFunc(plain, unicode.IsLower) || strings.ContainsFunc(plain, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
-	for _, word := range strings.FieldsFunc(plain, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }) {
+	hasWords := strings.ContainsFunc(normalised, unicode.IsLower) || strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
+	for _, word := range strings.FieldsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }) {
 		if isUsual := slices.Contains(usualCodes, strings.ToLower(word)); isUsual || hasWords && len(word) == 3 && word == strings.ToUpper(word) {
-			if code, known := risk.Currencies.Named(word); known {
+			if code, ok := risk.Currencies.Named(word); ok {
 				narrowTo(code)
 			}
 		}
@@ -59,21 +59,21 @@ func FindCurrencies(title string) (codes []string) {
 	return codes
 }
 
-// tableCurrency is the currency that a table names for its amounts.
+// tableCurrency is the currency that a table declares for its amounts.
 type tableCurrency struct {
-	codes   []string   // possible codes; empty if the table names no currency
-	source  sourceText // the title or line that names the currency
-	column  int        // index of the column with currencies; -1 if none
-	isAdded bool       // the reader has added this column
+	codes   []string   // candidates; empty if none is declared
+	source  sourceText // where the currency is declared
+	column  int        // index of the currency column, or -1
+	isAdded bool       // the column was added by findCurrency
 }
 
-// currencyAbove finds a currency in a line above a table. If a word such as 单位 comes before the
-// currency, it is also the unit of the amounts.
+// currencyAbove matches a currency declaration above the header. Group 1 is set if the wording,
+// such as "unit:" or "in", also declares the unit of the amounts.
 var currencyAbove = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
 
-// findCurrency finds the currency of the amounts. If the table has no column of currencies,
-// findCurrency adds one.
-func (r *RowReader) findCurrency(o *RowOptions, above []string) error {
+// findCurrency looks for a declared currency in the titles and in the lines above the header. If
+// there is exactly one candidate and no currency column, it adds that column.
+func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 	currency := &r.currency
 	currency.column = -1
 	firstAmount := -1
@@ -97,7 +97,7 @@ func (r *RowReader) findCurrency(o *RowOptions, above []string) error {
 		currency.codes = nil
 		return nil
 	}
-	for _, text := range above {
+	for _, text := range linesAbove {
 		parts := currencyAbove.FindStringSubmatch(norm.NFKC.String(text))
 		if parts == nil || len(currency.codes) > 0 {
 			continue
@@ -115,8 +115,8 @@ func (r *RowReader) findCurrency(o *RowOptions, above []string) error {
 	return nil
 }
 
-// setRowCurrency writes the currency of the table into a row that names no currency. It refuses a
-// row that names a different one.
+// setRowCurrency fills in the table's currency if the row has none. It rejects a row with a
+// conflicting currency.
 func (r *RowReader) setRowCurrency(row *Row) {
 	currency := &r.currency
 	if len(currency.codes) == 0 || currency.column < 0 || row.fault != nil {
@@ -130,12 +130,12 @@ func (r *RowReader) setRowCurrency(row *Row) {
 	case len(rowCodes) > 0 && !slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
 		row.setError(bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种", "currency: is %s, and %s says %s; name the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
 		row.Cells = nil
-	case wordCell.read(cell) == "" && len(currency.codes) == 1:
+	case keywordCell.normalise(cell) == "" && len(currency.codes) == 1:
 		row.Cells[currency.column] = currency.codes[0]
 	}
 }
 
-// RefuseOtherCurrency returns an error if the table names another currency than the user.
+// RefuseOtherCurrency returns an error if the table declares a currency other than code.
 func (r *RowReader) RefuseOtherCurrency(code string) error {
 	if currency := &r.currency; len(currency.codes) > 0 && !slices.Contains(currency.codes, code) {
 		return bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种",

@@ -11,7 +11,7 @@ func TestCurrencyIsFoundInTitle(t *testing.T) {
 		"金额($)": "USD HKD SGD AUD CAD NZD TWD MOP", "金额(美元$)": "USD", "Amount (USD or CNY)": "", "金额(元)": "", "ALL AMOUNTS": "", "top amount": "", "amount": "", "金额": "", "AMOUNT_USD": "USD",
 	} {
 		if got := strings.Join(FindCurrencies(title), " "); got != want {
-			t.Errorf("%s: %q, want %q", title, got, want)
+			t.Errorf("%s: got %q, want %q", title, got, want)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestCurrencyOfTableIsUsedForItsAmounts(t *testing.T) {
 			got = row.Cells[len(row.Cells)-1]
 		}
 		if got != want {
-			t.Errorf("%q: %q (%s), want %q", table, got, row.Fault, want)
+			t.Errorf("%q: got %q (%s), want %q", table, got, row.Fault, want)
 		}
 	}
 }

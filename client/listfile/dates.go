@@ -10,11 +10,10 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// 01/02/2026 is the first of February or the second of January. All dates of a file have the same
-// form, so a date such as 31/01/2026 in one of the first rows shows whether the day or the month
-// comes first.
+// 01/02/2026 could be 1 February or 2 January. We assume that a file uses one format throughout,
+// and infer it from an unambiguous date such as 31/01/2026 in the first rows.
 
-// timeFields are the fields whose columns have dates or times.
+// timeFields is the set of fields that hold dates or times.
 var timeFields = func() map[string]bool {
 	fields := map[string]bool{}
 	for _, name := range strings.Fields("time transaction_date listed delisted expires source_date occurred_from occurred_to found effective review next until") {
@@ -23,7 +22,7 @@ var timeFields = func() map[string]bool {
 	return fields
 }()
 
-// The dates of a file begin with the day or with the month.
+// Values of RowReader.dateOrder.
 const (
 	dayFirst   = "day"
 	monthFirst = "month"
@@ -32,8 +31,8 @@ const (
 // dayAndMonth matches a date that begins with the day or the month.
 var dayAndMonth = regexp.MustCompile(`^(\d{1,2})([/.])(\d{1,2})[/.](\d{4})(.*)$`)
 
-// findDateOrder searches the first rows for dates that can be read in only one way. If these dates
-// contradict each other, the order stays unknown.
+// findDateOrder infers the date order from the unambiguous dates in rows. If they conflict, the
+// order stays unknown.
 func (r *RowReader) findDateOrder(rows []Row) {
 	seen := map[string]bool{}
 	for n := range rows {
@@ -58,8 +57,8 @@ func (r *RowReader) findDateOrder(rows []Row) {
 	}
 }
 
-// normaliseTimes rewrites the times of a row so that they have only one meaning: dates as
-// 2026-01-31, and times of day with their zone.
+// normaliseTimes normalises a row and makes its times unambiguous: dates become 2026-01-31, and
+// times of day get a zone.
 func (r *RowReader) normaliseTimes(row *Row) {
 	r.normaliseRow(row)
 	if r.parties != nil {
@@ -71,14 +70,13 @@ func (r *RowReader) normaliseTimes(row *Row) {
 	}
 	r.fillMissingDate(row.Cells)
 	for i, cell := range row.Cells {
-		if t := r.cells.types[i]; (t == timeCell || t == endCell) && mayBeTime(cell) {
+		if t := r.cells.types[i]; (t == timeCell || t == expiryCell) && mayBeTime(cell) {
 			row.Cells[i] = r.cells.addZone(r.Columns[i].Field, cell, cmp.Or(row.zone, r.tableZone.zone))
 		}
 	}
 }
 
-// rewriteDates rewrites the dates of a row as 2026-01-31. It reads day and month in the order that
-// findDateOrder has found.
+// rewriteDates rewrites the dates of a row as 2026-01-31, using r.dateOrder.
 func (r *RowReader) rewriteDates(row *Row) {
 	for i, cell := range row.Cells {
 		if !timeFields[r.Columns[i].Field] {

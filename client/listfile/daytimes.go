@@ -12,13 +12,12 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Many tables have the date and the time of day in two columns: 交易日期 and 交易时间, Date and Time. The
-// reader joins the two columns.
+// Many tables split a timestamp across two columns, such as Date and Time. The reader joins them.
 
-// splitTimeTitle splits a title such as 交易日期 into its subject, 交易, and the word for a date or a
-// time of day. The result isDate is false for a time of day, and isTime is false for all other
-// titles.
-func splitTimeTitle(title string) (subject string, isDate, isTime bool) {
+// splitTimeTitle splits a title such as "order date" or "order time" and returns the prefix,
+// "order". isDate reports whether the suffix was "date" rather than "time". ok is false if the
+// title has neither suffix.
+func splitTimeTitle(title string) (prefix string, isDate, ok bool) {
 	name := PlainTitle(title)
 	for _, word := range []string{"日期", "date", "时间", "time"} {
 		if rest, found := strings.CutSuffix(name, word); found {
@@ -28,42 +27,41 @@ func splitTimeTitle(title string) (subject string, isDate, isTime bool) {
 	return "", false, false
 }
 
-// isDateFor reports whether a column has the date for a field whose own column has only the time of
-// day.
+// isDateFor reports whether title is the date column that goes with the time column of field.
 func (o *RowOptions) isDateFor(field, title string) bool {
-	subject, isDate, isTime := splitTimeTitle(title)
-	return isTime && isDate && !slices.Contains(o.Fields, o.field(title)) && slices.ContainsFunc([]string{subject + "时间", subject + "_time"}, func(other string) bool {
+	prefix, isDate, hasSuffix := splitTimeTitle(title)
+	return hasSuffix && isDate && !slices.Contains(o.Fields, o.field(title)) && slices.ContainsFunc([]string{prefix + "时间", prefix + "_time"}, func(other string) bool {
 		return o.field(strings.Trim(other, "_")) == field
 	})
 }
 
-// isDateOfTime reports whether a column has a date, and another column may have the time of day.
+// isDateOfTime reports whether title is the date column for any of the time fields.
 func (o *RowOptions) isDateOfTime(title string) bool {
 	return slices.ContainsFunc(o.Fields, func(field string) bool { return timeFields[field] && o.isDateFor(field, title) })
 }
 
-// joinTimeColumns searches the unused columns for the date or the time of day that a column of
-// times lacks.
+// joinTimeColumns pairs each date or time column with an unused column that holds the other half of
+// the timestamp.
 func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 	for i, c := range r.Columns {
 		if !timeFields[c.Field] || r.columnIndexes[i] == noColumn {
 			continue
 		}
-		subject, isDate, isTime := splitTimeTitle(titles[r.columnIndexes[i]])
-		for at, title := range titles {
+		prefix, isDate, hasSuffix := splitTimeTitle(titles[r.columnIndexes[i]])
+		for col, title := range titles {
 			unusedIndex := slices.Index(r.Unused, title)
 			if unusedIndex < 0 {
 				continue
 			}
 			field := helperDay
-			if otherSubject, otherIsDate, otherIsTime := splitTimeTitle(title); otherIsTime && isTime && otherSubject == subject && otherIsDate != isDate {
+			if otherPrefix, otherIsDate, otherHasSuffix := splitTimeTitle(title); otherHasSuffix && hasSuffix && otherPrefix == prefix && otherIsDate != isDate {
 				if isDate {
 					field = helperClock
 				}
 			} else if !o.isDateFor(c.Field, title) {
 				continue
 			}
-			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: title, Field: field}, index: at, targets: []int{i}})
+			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
 			break
 		}
@@ -88,8 +86,8 @@ func (r *RowReader) joinDateAndTime(row *Row, helper *helperColumn, cell string)
 	return true
 }
 
-// joinDateAndClock returns the date and the time of day as one text. If one of them is missing, it
-// returns the other. If clock has a date itself, it returns clock.
+// joinDateAndClock joins a date and a time of day. If either is missing, it returns the other. If
+// clock is not a bare time of day, day is ignored.
 func joinDateAndClock(day, clock string) (string, error) {
 	if day, clock = normaliseCell(day), normaliseCell(clock); token.IsMissing(day) {
 		return clock, nil
@@ -106,17 +104,16 @@ func joinDateAndClock(day, clock string) (string, error) {
 }
 
 var (
-	// halfDay replaces the words for the two halves of a day by AM and PM.
-	halfDay   = strings.NewReplacer("上午", "AM ", "凌晨", "AM ", "下午", "PM ", "晚上", "PM ", "A.M.", "AM", "P.M.", "PM")
-	halfFirst = regexp.MustCompile(`^([AP]M) *(.+)$`)
-	// clockLayouts are the forms in which a time of day is written.
-	clockLayouts = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04:05PM", "3:04 PM", "3:04PM", "15时4分5秒", "15时4分"}
+	// meridiemReplacer converts words for morning and afternoon to AM and PM.
+	meridiemReplacer = strings.NewReplacer("上午", "AM ", "凌晨", "AM ", "下午", "PM ", "晚上", "PM ", "A.M.", "AM", "P.M.", "PM")
+	leadingMeridiem  = regexp.MustCompile(`^([AP]M) *(.+)$`)
+	clockLayouts     = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04:05PM", "3:04 PM", "3:04PM", "15时4分5秒", "15时4分"}
 )
 
-// parseClock reads a time of day: 12:00:01, 9:30 PM, 下午9:30, 093001, or a fraction of a day as
-// spreadsheets save it. The result isClock is false for other texts.
+// parseClock parses a time of day: 12:00:01, 9:30 PM, 下午9:30, 093001, or a spreadsheet's fraction
+// of a day. isClock is false if text is none of these.
 func parseClock(text string) (clock string, isClock bool, err error) {
-	text = halfFirst.ReplaceAllString(strings.TrimSpace(halfDay.Replace(strings.ToUpper(text))), "$2 $1")
+	text = leadingMeridiem.ReplaceAllString(strings.TrimSpace(meridiemReplacer.Replace(strings.ToUpper(text))), "$2 $1")
 	for _, layout := range clockLayouts {
 		if t, err := time.Parse(layout, text); err == nil {
 			return t.Format("15:04:05"), true, nil

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// readTimes returns the time of each payment in a table. For a row with an error it returns the
-// error.
+// readTimes returns the time of each row, or the error message if the row is invalid.
 func readTimes(t *testing.T, file string, format Format) (times []string) {
 	rows, err := NewRowReader(strings.NewReader(file), RowOptions{Format: format, Fields: []string{"transaction_id", "time", "amount", "payee.merchant"}, Repeat: true, Zone: time.UTC})
 	if err != nil {
@@ -50,7 +49,7 @@ func TestDateAndTimeColumnsAreJoined(t *testing.T) {
 			"time before date": "amount," + second + "," + first + "\n1," + c.clock + "," + c.date + "\n",
 		} {
 			if got := readTimes(t, file, FormatCSV); len(got) != 1 || got[0] != c.want {
-				t.Errorf("%s: %q: %q, want %q", name, file, got, c.want)
+				t.Errorf("%s: %q: got %q, want %q", name, file, got, c.want)
 			}
 		}
 	}
@@ -61,8 +60,8 @@ func TestDateAndTimeColumnsAreJoined(t *testing.T) {
 
 func TestCountryNamesBecomeCodes(t *testing.T) {
 	for text, want := range map[string]string{"泰国": "TH", "中国": "CN", "香港": "HK", "中国香港特别行政区": "HK", "Thailand": "TH", "THA": "TH", "764": "TH", "156": "CN", "th": "th", "Atlantis": "Atlantis"} {
-		if got := countryCell.read(text); got != want {
-			t.Errorf("%s: %s, want %s", text, got, want)
+		if got := countryCell.normalise(text); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
 }

@@ -17,7 +17,7 @@ var fieldsInChinese = map[FieldName]string{"file": "文件", "complaint": "申�
 	"amount": "金额", "amount_decimal": "金额", "currency": "币种", "time": "时间", "order": "订单号", "transaction_id": "交易号", "channel": "渠道", "phase": "阶段", "scene": "场景", "mcc": "商户类别码",
 	"country": "受理国家或地区", "payer_country": "付款账户所在国家或地区", "purpose": "数据用途", "tier": "证据等级", "list": "名单", "category": "类别", "origin": "来源", "partner": "合作机构", "merchant": "商户"}
 
-// Chinese returns the Chinese name of the field. It is empty if there is none.
+// Chinese returns the Chinese name of the field, or "" if it has none.
 func (f FieldName) Chinese() string {
 	if kind, err := risk.ParseKind(string(f)); err == nil {
 		return kind.Chinese()
@@ -25,8 +25,8 @@ func (f FieldName) Chinese() string {
 	return fieldsInChinese[f]
 }
 
-// AddFieldName puts the name of a field before an error, in English and Chinese, unless the error begins
-// with this name.
+// AddFieldName prefixes err with the field name, in both English and Chinese. It does not add the
+// prefix twice.
 func AddFieldName(field string, err error) error {
 	label, chinese := FieldName(field), bilingual.Chinese(err)
 	hasName := strings.HasPrefix(err.Error(), field+": ")
@@ -41,28 +41,28 @@ func AddFieldName(field string, err error) error {
 	return bilingual.Errorf("%s：%v", "%s: %w", label, err)
 }
 
-// sourceText is the title, or the line above the header, in which the reader has found a unit, a
-// currency or a zone.
+// sourceText records where a table declares a unit, currency or zone: in a column title or in a
+// line above the header.
 type sourceText struct {
 	text          string
 	isAboveHeader bool
 }
 
-func (p sourceText) String() string {
-	if p.isAboveHeader {
-		return fmt.Sprintf("the line %q above the header", p.text)
+func (s sourceText) String() string {
+	if s.isAboveHeader {
+		return fmt.Sprintf("the line %q above the header", s.text)
 	}
-	return fmt.Sprintf("the title %q", p.text)
+	return fmt.Sprintf("the title %q", s.text)
 }
 
-func (p sourceText) Chinese() string {
-	if p.isAboveHeader {
-		return fmt.Sprintf("表头上方的 %q", p.text)
+func (s sourceText) Chinese() string {
+	if s.isAboveHeader {
+		return fmt.Sprintf("表头上方的 %q", s.text)
 	}
-	return fmt.Sprintf("表头 %q", p.text)
+	return fmt.Sprintf("表头 %q", s.text)
 }
 
-// Err returns the error of a row, which also has a Chinese text. It is nil if the row has cells.
+// Err returns Fault as a bilingual error, or nil if the row is valid.
 func (row *Row) Err() error {
 	if row.fault == nil && row.Fault != "" {
 		return errors.New(row.Fault)
@@ -76,9 +76,9 @@ func (row *Row) setError(err error) {
 	}
 }
 
-// newRow returns a row without cells. The fault may be nil.
-func newRow(line int, text string, fault error) Row {
+// newRow returns a row without cells. err may be nil.
+func newRow(line int, text string, err error) Row {
 	row := Row{Line: line, Text: text}
-	row.setError(fault)
+	row.setError(err)
 	return row
 }

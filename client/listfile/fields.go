@@ -10,13 +10,12 @@ import (
 // Field is a field that a command reads from a table.
 type Field struct {
 	Name string
-	// PreferredTitles, Titles and FallbackTitles are titles of columns, separated by spaces, that mean this field in
-	// the tables of the command. [FieldOf] knows the titles that mean it in every table. If several columns mean the
-	// field, a column with a preferred title is used. A column with a fallback title is used only if there is no
-	// other.
+	// PreferredTitles, Titles and FallbackTitles are space-separated column titles that map to this
+	// field, in addition to the standard titles of [FieldOf]. If several columns match, a preferred
+	// title wins and a fallback title loses.
 	PreferredTitles, Titles, FallbackTitles string
-	// If Required is set, a table without this field is refused, unless it has the field named Alternative. Hint is a
-	// part of the error message, such as "or give --partner for all lines".
+	// If Required is set, a table must contain this field or the field named by Alternative. Hint
+	// is appended to the error message, for example "or give --partner for all lines".
 	Required          bool
 	Alternative, Hint string
 }
@@ -30,7 +29,7 @@ func (o RowOptions) WithFields(fields []Field) RowOptions {
 		for rank, titles := range []string{f.PreferredTitles, f.Titles, f.FallbackTitles} {
 			for title := range strings.FieldsSeq(titles) {
 				o.Titles[title] = f.Name
-				if rank != usualRank {
+				if rank != defaultRank {
 					ranks[title] = rank
 				}
 			}
@@ -44,32 +43,32 @@ func (o RowOptions) WithFields(fields []Field) RowOptions {
 			if rank, isRanked := ranks[title]; isRanked {
 				return rank
 			}
-			return usualRank
+			return defaultRank
 		}
 	}
 	return o
 }
 
-// usualRank is the rank of titles that are neither preferred titles nor fallback titles.
-const usualRank = 1
+// defaultRank is the rank of a title that is neither preferred nor a fallback.
+const defaultRank = 1
 
-// requireFields returns an error if the table has no column for a required field. Otherwise each
-// row would have the same error.
+// requireFields returns an error if a required field has no column. Failing early avoids the same
+// error on every row.
 func (r *RowReader) requireFields(required []Field) error {
 	for _, f := range required {
-		if r.has(f.Name) || f.Alternative != "" && r.has(f.Alternative) {
+		if r.hasField(f.Name) || f.Alternative != "" && r.hasField(f.Alternative) {
 			continue
 		}
-		cure, alternative := bilingual.Errorf("请用 --column 列名=%s 指定", "name it with --column NAME=%s", f.Name), ""
+		advice, alternative := bilingual.Errorf("请用 --column 列名=%s 指定", "name it with --column NAME=%s", f.Name), ""
 		if f.Hint != "" {
 			alternative = ", " + f.Hint
 		}
-		return bilingual.Errorf("没有任何一列是 %s：%v", "column: none has the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), cure, alternative)
+		return bilingual.Errorf("没有任何一列是 %s：%v", "column: none has the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, alternative)
 	}
 	return nil
 }
 
-// validateColumns validates the columns that the user has named.
+// validateColumns validates the user's column mappings.
 func (o *RowOptions) validateColumns() error {
 	mapped := map[string]bool{}
 	for _, c := range o.Columns {

@@ -5,79 +5,81 @@ import (
 	"unicode"
 )
 
-// FindTable finds the header among the first lines of a file, and the separator of its columns. The
-// header is the line that has the most known titles with any separator. If the first line is
-// "sep=;", as some spreadsheets write it, the separator is known. FindTable reports whether any
-// title is known. If there is none, the first line with several cells counts as the header.
+// FindTable finds the header row and the column separator in the first lines of a file. It tries
+// each separator and picks the line with the most known titles. Data rows that happen to contain a
+// known title are skipped. A first line such as "sep=;", which some spreadsheets write, fixes the
+// separator.
 //
-// A data row may have words that are titles in other tables, such as 设备 in a column of types. Such
-// a row is not the header.
+// If no title is known, FindTable returns false and picks the first line with several cells.
 func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bool) {
-	candidates, from := separators, 0
+	candidates, start := separators, 0
 	if len(lines) > 0 {
 		if separator, ok := strings.CutPrefix(strings.ToLower(lines[0]), "sep="); ok && len(separator) == 1 {
-			candidates, from = separator, 1
+			candidates, start = separator, 1
 		}
 	}
-	isKnownTitle = cacheAnswers(isKnownTitle)
-	best, mostKnown := Table{Separator: candidates[0], Header: from}, 0
-	widest := 0
+	isKnownTitle = memoize(isKnownTitle)
+	best, maxKnown := Table{Separator: candidates[0], Header: start}, 0
+	maxCells := 0
 	for _, separator := range []byte(candidates) {
 		rows, hasOtherCells := make([][]string, len(lines)), make([]bool, len(lines))
-		for i := from; i < len(lines); i++ {
+		for i := start; i < len(lines); i++ {
 			rows[i] = trimCells(Cells(lines[i], separator))
 			hasOtherCells[i] = countCells(rows[i], isKnownTitle) < countFilled(rows[i])
 		}
-		for i := from; i < len(lines); i++ {
+		for i := start; i < len(lines); i++ {
 			knownCount := countCells(rows[i], isKnownTitle)
 			if knownCount > 0 && isData(rows, i, hasOtherCells, isKnownTitle) {
 				continue
 			}
-			if knownCount > mostKnown || knownCount == mostKnown && knownCount > 0 && i < best.Header {
-				best, mostKnown = Table{separator, i}, knownCount
+			if knownCount > maxKnown || knownCount == maxKnown && knownCount > 0 && i < best.Header {
+				best, maxKnown = Table{separator, i}, knownCount
 			}
 		}
-		if first, cells := firstWideRow(rows, from); mostKnown == 0 && cells > widest {
-			best, widest = Table{separator, first}, cells
+		if first, cells := firstWideRow(rows, start); maxKnown == 0 && cells > maxCells {
+			best, maxCells = Table{separator, first}, cells
 		}
 	}
-	return best, mostKnown > 0
+	return best, maxKnown > 0
 }
 
-// cacheAnswers returns a function that calls isKnownTitle only once for each title. An empty cell
-// is no title.
-func cacheAnswers(isKnownTitle func(string) bool) func(string) bool {
-	answers := map[string]bool{"": false}
+// memoize caches the results of isKnownTitle. An empty cell is never a title.
+func memoize(isKnownTitle func(string) bool) func(string) bool {
+	cache := map[string]bool{"": false}
 	return func(title string) bool {
-		answer, isCached := answers[title]
+		isKnown, isCached := cache[title]
 		if !isCached {
-			answer = isKnownTitle(title)
-			answers[title] = answer
+			isKnown = isKnownTitle(title)
+			cache[title] = isKnown
 		}
-		return answer
+		return isKnown
 	}
 }
 
-// firstWideRow returns the first row with several cells, and the number of its cells.
-func firstWideRow(rows [][]string, from int) (row, cellCount int) {
-	for i := from; i < len(rows); i++ {
+// firstWideRow returns the index and cell count of the first row with several cells.
+func firstWideRow(rows [][]string, start int) (row, cellCount int) {
+	for i := start; i < len(rows); i++ {
 		if cellCount := countFilled(rows[i]); cellCount > 1 {
 			return i, cellCount
 		}
 	}
-	return from, 1
+	return start, 1
 }
 
-// isData reports whether a row with known titles is a data row of a table whose header is above it. This is true if
-// one of its other cells has digits, or if another data row has a known title in the same column. The parameter
-// hasOtherCells is true for each row that also has cells without a known title; only such a row counts as a data row
-// here.
-func isData(rows [][]string, at int, hasOtherCells []bool, isKnownTitle func(string) bool) bool {
-	row, hasBegun := rows[at], false
-	for _, above := range rows[:at] {
-		hasBegun = hasBegun || countFilled(above) > 1 && countFilled(above) >= countFilled(row)
+// isData reports whether rows[index] is a data row even though it contains known titles. That
+// requires a row above it that is wide enough to be the header, and one of these signs:
+//
+//   - Another cell of the row contains digits.
+//   - Another data row has a known title in the same column.
+//
+// For the second sign, row i counts as a data row if hasOtherCells[i] is set, meaning that some of
+// its cells are not known titles.
+func isData(rows [][]string, index int, hasOtherCells []bool, isKnownTitle func(string) bool) bool {
+	row, hasHeaderAbove := rows[index], false
+	for _, above := range rows[:index] {
+		hasHeaderAbove = hasHeaderAbove || countFilled(above) > 1 && countFilled(above) >= countFilled(row)
 	}
-	if !hasBegun {
+	if !hasHeaderAbove {
 		return false
 	}
 	for column, cell := range row {
@@ -91,7 +93,7 @@ func isData(rows [][]string, at int, hasOtherCells []bool, isKnownTitle func(str
 			continue
 		}
 		for i, other := range rows {
-			if i != at && column < len(other) && hasOtherCells[i] && isKnownTitle(other[column]) {
+			if i != index && column < len(other) && hasOtherCells[i] && isKnownTitle(other[column]) {
 				return true
 			}
 		}
@@ -110,9 +112,9 @@ func countFilled(cells []string) int {
 	return countCells(cells, func(cell string) bool { return cell != "" })
 }
 
-func countCells(cells []string, test func(string) bool) (n int) {
+func countCells(cells []string, match func(string) bool) (n int) {
 	for _, cell := range cells {
-		if test(cell) {
+		if match(cell) {
 			n++
 		}
 	}

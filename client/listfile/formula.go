@@ -2,12 +2,12 @@ package listfile
 
 import "strings"
 
-// formulaCharacters are the characters that begin a formula. A spreadsheet would run a cell that
-// begins with one of them. Spreadsheets for Chinese or Japanese also accept the wide characters.
+// formulaCharacters are the leading characters that make a spreadsheet evaluate a cell. Chinese and
+// Japanese spreadsheets also accept the full-width forms.
 const formulaCharacters = "=+-@\t\r\n＝＋－＠"
 
-// Cell returns a text as the cell of a table. If a spreadsheet would run the text as a formula,
-// Cell puts an apostrophe before it. [Value] removes the apostrophe again.
+// Cell escapes text for use as a spreadsheet cell. It prepends an apostrophe if the text would be
+// evaluated as a formula. [Value] reverses it.
 func Cell(text string) string {
 	if beginsLikeFormula(text) {
 		return "'" + text
@@ -15,8 +15,7 @@ func Cell(text string) string {
 	return text
 }
 
-// Value returns the text of a cell without the apostrophe of [Cell]: +8613800138000 for
-// '+8613800138000.
+// Value removes the apostrophe added by [Cell]: '+8613800138000 becomes +8613800138000.
 func Value(cell string) string {
 	if strings.HasPrefix(cell, "'") && beginsLikeFormula(cell) {
 		return cell[1:]
@@ -24,7 +23,7 @@ func Value(cell string) string {
 	return cell
 }
 
-// beginsLikeFormula reports whether a text begins like a formula, apart from apostrophes before it.
+// beginsLikeFormula reports whether text starts like a formula, ignoring leading apostrophes.
 func beginsLikeFormula(text string) bool {
 	inner := strings.TrimLeft(text, "'")
 	for _, r := range inner {

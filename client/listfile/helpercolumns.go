@@ -9,27 +9,27 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// helperColumn is a column that has no field of its own. It completes the cells of another column,
-// such as the bank of an account number, or it decides whether the row is listed.
+// helperColumn is a column that is not returned to the caller. It either completes another column,
+// as a bank code completes an account number, or decides whether the row is imported.
 type helperColumn struct {
 	Column     // Field is one of the constants below
 	index  int // index in the record
-	// targets has the indexes of the columns that this column completes. It is empty if the column
-	// decides about the whole row.
+	// targets holds the indexes of the columns that this column completes. It is empty if the
+	// column applies to the whole row.
 	targets []int
 }
 
-// The fields of helper columns. A merchant number is unique only at its acquirer, and an account
-// number only at its bank. Tables have the codes of acquirers and banks in separate columns. In an
-// identifier, the code comes before a slash, as in 0102/4711.
+// The fields of helper columns. A merchant number is unique only within its acquirer, and an
+// account number only within its bank. Tables keep these institution codes in separate columns, and
+// the reader joins them to the number, as in 0102/4711.
 const (
 	helperAcquirer = "acquirer"
 	helperBank     = "bank"
 	helperOperator = "operator" // the operator of a wallet
-	helperState    = "state"    // state of the listing, such as 已解除; see isListedState
-	helperEnded    = "ended"    // a title such as 是否解除; the answer yes means: not listed
-	helperAnswer   = "answer"   // a result column has yes and no; see resultAskedFor
-	helperVictims  = "victims"  // the title says that the identifiers belong to victims
+	helperState    = "state"    // a status such as "lifted"; see isListedState
+	helperEnded    = "ended"    // yes or no, where yes means not listed
+	helperAnswer   = "answer"   // yes or no instead of a result; see resultForYes
+	helperVictims  = "victims"  // marks the identifiers as belonging to victims
 	helperDay      = "day"      // the date for a column that has only the time of day
 	helperClock    = "clock"    // the time of day for a column that has only the date
 )
@@ -44,24 +44,24 @@ var helperTitles = mapTitles(map[string]string{
 		"是否解除 是否已解除 是否移除 是否移出 是否删除 是否已删除 是否撤销 是否已撤销 是否失效 是否已失效 是否过期 是否终止 是否白名单 白名单 是否误报 删除标志 删除标识 解除标志",
 })
 
-// mapTitles maps each title to its field. The name of a field is a title, too.
+// mapTitles inverts a map from fields to space-separated titles. Each field name also maps to
+// itself.
 func mapTitles(fields map[string]string) map[string]string {
-	all := map[string]string{}
+	fieldsByTitle := map[string]string{}
 	for field, titles := range fields {
-		all[field] = field
+		fieldsByTitle[field] = field
 		for title := range strings.FieldsSeq(titles) {
-			all[title] = field
+			fieldsByTitle[title] = field
 		}
 	}
-	return all
+	return fieldsByTitle
 }
 
-// codeColumns maps each kind of identifier to the helper column with the code that comes before the
-// identifier.
+// codeColumns maps an identifier kind to the helper column that supplies its institution code.
 var codeColumns = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
 
-// helperField returns the field of a helper column, such as payee.bank. It returns an empty text for other columns.
-// Columns of states are used only in lists, because payments are checked in every state.
+// helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
+// Status columns apply only to lists, because payments are checked whatever their status.
 func (o *RowOptions) helperField(title string) string {
 	name, role := PlainTitle(title), ""
 	field := helperTitles[name]
@@ -87,13 +87,13 @@ func (o *RowOptions) helperField(title string) string {
 	return role + field
 }
 
-// columnsToComplete returns the indexes of the identifier columns that a helper column completes. A
-// helper column without a role, such as bank, completes the identifiers of all roles, except roles
-// with a helper column of their own, such as payee.bank.
-func (r *RowReader) columnsToComplete(helper *helperColumn, all []helperColumn) (indexes []int) {
-	role, code, hasRole := strings.Cut(helper.Field, ".")
+// columnsToComplete returns the indexes of the identifier columns that helper completes. A generic
+// helper such as "bank" applies to both payer and payee, unless a specific helper such as
+// "payee.bank" overrides it.
+func (r *RowReader) columnsToComplete(helper *helperColumn, helpers []helperColumn) (indexes []int) {
+	role, helperField, hasRole := strings.Cut(helper.Field, ".")
 	if !hasRole {
-		role, code = "", helper.Field
+		role, helperField = "", helper.Field
 	}
 	for i, c := range r.Columns {
 		columnRole, name, columnHasRole := strings.Cut(c.Field, ".")
@@ -104,18 +104,18 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, all []helperColumn) 
 		if name == "value" {
 			kind, err = r.kind, nil
 		}
-		if err != nil || codeColumns[kind] != code {
+		if err != nil || codeColumns[kind] != helperField {
 			continue
 		}
-		hasOwnHelper := slices.ContainsFunc(all, func(other helperColumn) bool { return other.Field == columnRole+"."+code })
-		if columnRole == role || role == "" && !hasOwnHelper {
+		hasSpecificHelper := slices.ContainsFunc(helpers, func(other helperColumn) bool { return other.Field == columnRole+"."+helperField })
+		if columnRole == role || role == "" && !hasSpecificHelper {
 			indexes = append(indexes, i)
 		}
 	}
 	return indexes
 }
 
-// addInstitutionCode puts the code of an institution before each identifier that has no code yet.
+// addInstitutionCode prefixes code to each target identifier that lacks one.
 func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, code string) {
 	if code = normaliseCell(code); code == "" || token.IsMissing(code) {
 		return
@@ -131,7 +131,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 			kind = r.kind
 		}
 		if kind == risk.KindAccount || kind == risk.KindWallet {
-			if _, err := token.Normalise(kind, number); err == nil { // an IBAN has its bank, and most wallet addresses their chain
+			if _, err := token.Normalise(kind, number); err == nil { // already complete, such as an IBAN
 				continue
 			}
 		}
@@ -143,8 +143,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 	}
 }
 
-// keepHelpers keeps the helper columns that complete another column or decide about the whole row.
-// It adds all other helper columns to the unused columns.
+// keepHelpers stores the applicable helper columns in r.helpers and adds the rest to r.Unused.
 func (r *RowReader) keepHelpers(helpers []helperColumn) {
 	for _, helper := range helpers {
 		if helper.Field != helperState && helper.Field != helperEnded {
@@ -159,11 +158,11 @@ func (r *RowReader) keepHelpers(helpers []helperColumn) {
 
 // fillRow fills the cells of a row from the fields of its record, and applies the helper columns.
 // It returns false if the row must not be listed.
-func (r *RowReader) fillRow(row *Row, field func(at int) string) bool {
+func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	row.Cells = make([]string, len(r.columnIndexes))
-	for i, at := range r.columnIndexes {
-		if at != noColumn {
-			row.Cells[i] = field(at)
+	for i, col := range r.columnIndexes {
+		if col != noColumn {
+			row.Cells[i] = cellAt(col)
 		}
 	}
 	for i := range r.helpers {
@@ -174,13 +173,13 @@ func (r *RowReader) fillRow(row *Row, field func(at int) string) bool {
 		case helper.Field == helperVictims:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.PartVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
-			if !r.joinDateAndTime(row, helper, field(helper.index)) {
+			if !r.joinDateAndTime(row, helper, cellAt(helper.index)) {
 				return true
 			}
 		case len(helper.targets) > 0:
-			r.addInstitutionCode(row.Cells, helper, field(helper.index))
-		case r.hasEndDate(row.Cells): // the end date decides, whatever the state column says
-		case !r.isListedState(helper, field(helper.index)):
+			r.addInstitutionCode(row.Cells, helper, cellAt(helper.index))
+		case r.hasEndDate(row.Cells): // an end date overrides the status column
+		case !r.isListedState(helper, cellAt(helper.index)):
 			return false
 		}
 	}
@@ -188,13 +187,12 @@ func (r *RowReader) fillRow(row *Row, field func(at int) string) bool {
 	return true
 }
 
-// hasEndDate reports whether a row has the date on which its source ended the listing.
+// hasEndDate reports whether a row has a delisting date.
 func (r *RowReader) hasEndDate(cells []string) bool {
-	at := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "delisted" })
-	return at >= 0 && timeCell.read(cells[at]) != ""
+	col := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "delisted" })
+	return col >= 0 && timeCell.normalise(cells[col]) != ""
 }
 
-// lastUsedIndex returns the index of the last column that is read.
 func (r *RowReader) lastUsedIndex() int {
 	last := slices.Max(r.columnIndexes)
 	for _, helper := range r.helpers {
@@ -203,7 +201,6 @@ func (r *RowReader) lastUsedIndex() int {
 	return last
 }
 
-// isUsedColumn reports whether a column is read.
-func (r *RowReader) isUsedColumn(at int) bool {
-	return slices.Contains(r.columnIndexes, at) || slices.ContainsFunc(r.helpers, func(helper helperColumn) bool { return helper.index == at })
+func (r *RowReader) isUsedColumn(col int) bool {
+	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helpers, func(helper helperColumn) bool { return helper.index == col })
 }

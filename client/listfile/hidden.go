@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// A workbook also has the rows that a filter hides. The sender may mean only the visible rows.
+// A workbook still contains the rows that a filter hides, but its sender may have meant only the
+// visible rows.
 
 var (
 	// rowTag matches the start tag of a row that has cells.
@@ -23,7 +24,7 @@ type hiddenRows struct {
 	numbers []int
 }
 
-// addRow counts a row by its start tag, and records its number if it is hidden.
+// addRow processes an XML tag. If the tag starts a hidden row, addRow records the row number.
 func (h *hiddenRows) addRow(tag []byte) {
 	if !bytes.Contains(tag, []byte("row")) || !rowTag.Match(tag) {
 		return
@@ -54,7 +55,7 @@ func (r *RowReader) HiddenRows() (count int) {
 	return count
 }
 
-// refuseHiddenRows returns an error for a table with hidden rows if the option RefusesHiddenRows is set.
+// refuseHiddenRows returns an error if o.RefusesHiddenRows is set and the table has hidden rows.
 func (r *RowReader) refuseHiddenRows(o *RowOptions) error {
 	if n := r.HiddenRows(); n > 0 && o.RefusesHiddenRows {
 		return bilingual.Errorf("文件：工作表 %q 中有被筛选或隐藏的行（%d 行），无法判断是否一并提交；如需提交请取消筛选，否则请将可见行复制到新工作簿",

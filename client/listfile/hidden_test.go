@@ -13,7 +13,7 @@ func TestHiddenRowsAreCountedOrRefused(t *testing.T) {
 	o := RowOptions{Format: FormatCSV, Fields: []string{"ip"}}
 	rows, err := NewRowReader(bytes.NewReader(file), o)
 	if err != nil || rows.HiddenRows() != 2 || len(rows.Ahead()) != 4 {
-		t.Errorf("%v: %d hidden rows are counted; want the 2 rows that have cells and are below the header", err, rows.HiddenRows())
+		t.Errorf("error %v, got %d hidden rows, want 2 (non-empty rows below the header)", err, rows.HiddenRows())
 	}
 	o.RefusesHiddenRows = true
 	if _, err := NewRowReader(bytes.NewReader(file), o); err == nil || !strings.Contains(err.Error(), `the sheet "名单" has hidden rows (2)`) {

@@ -5,21 +5,22 @@ import (
 	"strings"
 )
 
-// If a list does not name the country that issued a document, the number is listed for each country
-// that may have issued it. There are only a few such countries, and it is unlikely that another
-// person has the same number in one of them.
+// Sanctions lists do not always say which country issued a document. The number is then listed once
+// for each plausible country. There are only a few candidates, so a collision with another person's
+// number is unlikely.
 
-// maxIssuers is the largest number of countries for which one document is listed.
+// maxIssuers limits the number of countries that one document is listed for.
 const maxIssuers = 4
 
-// issuers returns the codes of the countries that may have issued a document.
+// issuers returns the codes of the countries that may have issued the document. The words, number
+// and brackets arguments are the parts returned by splitNumber.
 func (d *document) issuers(words, number, brackets string, reg register) []string {
 	code, isNamed := d.issuer(words, number, brackets, reg)
 	if code != "" {
 		return []string{code}
 	}
 	if isNamed {
-		return nil // the named issuer is not known here
+		return nil // an issuer is named, but we do not recognise it
 	}
 	var codes []string
 	for _, names := range [][]string{d.nationalities, d.nearCountries} {
@@ -35,8 +36,7 @@ func (d *document) issuers(words, number, brackets string, reg register) []strin
 	return codes
 }
 
-// programmes maps the beginning of the name of a US sanctions programme to the countries that the
-// programme is about.
+// programmes maps the name prefix of a US sanctions programme to its target countries.
 var programmes = map[string][]string{
 	"BELARUS": {"Belarus"}, "BURMA": {"Burma"}, "BURUNDI": {"Burundi"}, "CAR": {"Central African Republic"}, "CUBA": {"Cuba"}, "DARFUR": {"Sudan"},
 	"DPRK": {"Korea, North"}, "DRCONGO": {"Congo, Democratic Republic of the"}, "HK": {"Hong Kong"}, "HRIT-IR": {"Iran"}, "IFSR": {"Iran"}, "IRAN": {"Iran"},
@@ -45,7 +45,8 @@ var programmes = map[string][]string{
 	"VENEZUELA": {"Venezuela"}, "YEMEN": {"Yemen"}, "ZIMBABWE": {"Zimbabwe"},
 }
 
-// programmeCountries returns the countries that the sanctions programmes of a record are about.
+// programmeCountries returns the target countries of the programmes in a field such as "IRAN]
+// [IRGC".
 func programmeCountries(programme string) (countries []string) {
 	for _, tag := range strings.Split(programme, "] [") {
 		for prefix, names := range programmes {

@@ -10,17 +10,17 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// readKeys uses the keys of the first JSON lines as titles of columns. If the user has named no columns, the names of
-// all fields are titles, too.
+// readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
+// every field name is accepted as a key too.
 func (r *RowReader) readKeys(o *RowOptions) error {
-	texts, err := r.lines.firstLines()
+	lines, err := r.lines.peekLines()
 	if err != nil {
 		return err
 	}
 	r.refusesUnknownKeys = len(o.Columns) == 0
-	titles := r.firstKeys(texts)
+	titles := r.firstKeys(lines)
 	keysInFile := slices.Clone(titles)
-	hasField := func(field string) func(string) bool {
+	mapsTo := func(field string) func(string) bool {
 		return func(key string) bool { return o.field(key) == field }
 	}
 	if r.refusesUnknownKeys {
@@ -28,7 +28,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			return !slices.Contains(o.Fields, o.field(key)) && o.helperField(key) == "" && !o.isDateOfTime(key) && !o.isUnitOrZone(key)
 		})
 		for _, field := range o.Fields {
-			if !slices.ContainsFunc(titles, hasField(field)) {
+			if !slices.ContainsFunc(titles, mapsTo(field)) {
 				titles = append(titles, field)
 			}
 		}
@@ -40,14 +40,14 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 		}
 	}
 	r.options, r.keyIndexes, r.lateKeys = o, map[string]int{}, map[string]string{}
-	for at, title := range titles {
-		r.keyIndexes[title] = at
+	for col, title := range titles {
+		r.keyIndexes[title] = col
 	}
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
-	if r.findMissingUnit(); r.unit.isMissing {
-		r.unit.word = r.findUnitColumn(titles, func(at int) string { return r.firstValue(texts, titles[at]) })
+	if r.detectMissingUnit(); r.unit.isMissing {
+		r.unit.word = r.findUnitColumn(titles, func(col int) string { return r.firstValue(lines, titles[col]) })
 		if err := r.addUnitToTitles(); err != nil {
 			return err
 		}
@@ -59,14 +59,14 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 	return r.adjustKind(o, keysInFile)
 }
 
-// isUnitOrZone reports whether a key has the unit of the amounts or the time zone.
+// isUnitOrZone reports whether key specifies the amount unit or the time zone.
 func (o *RowOptions) isUnitOrZone(key string) bool {
 	return zoneColumn.MatchString(PlainTitle(key)) || unitTitles.MatchString(PlainTitle(key)) && slices.Contains(o.Fields, "amount")
 }
 
-// firstValue returns the first value of a key in the given lines.
-func (r *RowReader) firstValue(texts []string, key string) string {
-	for _, text := range texts {
+// firstValue returns the first non-empty value of key in lines.
+func (r *RowReader) firstValue(lines []string, key string) string {
+	for _, text := range lines {
 		object, _ := r.decodeObject(strings.TrimSuffix(strings.TrimSpace(text), ","))
 		if value, _ := scalarText(object[key]); value != "" {
 			return value
@@ -75,9 +75,9 @@ func (r *RowReader) firstValue(texts []string, key string) string {
 	return ""
 }
 
-// firstKeys returns the keys of the given lines, line by line.
-func (r *RowReader) firstKeys(texts []string) (keys []string) {
-	for _, text := range texts {
+// firstKeys returns the distinct keys in lines.
+func (r *RowReader) firstKeys(lines []string) (keys []string) {
+	for _, text := range lines {
 		object, _ := r.decodeObject(strings.TrimSuffix(strings.TrimSpace(text), ","))
 		for _, key := range slices.Sorted(maps.Keys(object)) {
 			if !slices.Contains(keys, key) {
@@ -88,59 +88,58 @@ func (r *RowReader) firstKeys(texts []string) (keys []string) {
 	return keys
 }
 
-// readObject reads a flat JSON object, whose values are texts, numbers, booleans or null. It
-// returns false if the row must not be listed.
+// readObject parses a flat JSON object into row. It returns false if the row should be skipped.
 func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
-	object, fault := r.decodeObject(text)
-	if fault != nil {
-		row.setError(fault)
+	object, err := r.decodeObject(text)
+	if err != nil {
+		row.setError(err)
 		return true
 	}
-	fields, unknown := make([]string, len(r.keyIndexes)), ""
+	fields, unknownKey := make([]string, len(r.keyIndexes)), ""
 	for key, value := range object {
-		at, known := r.keyIndexes[key]
+		col, ok := r.keyIndexes[key]
 		switch text, isScalar := scalarText(value); {
-		case known && !isScalar && r.isUsedColumn(at):
+		case ok && !isScalar && r.isUsedColumn(col):
 			row.setError(bilingual.Errorf("%s：须为文本或数字", "%s: must be a text or a number", key))
 			return true
-		case known:
-			fields[at] = text
-		case (r.refusesUnknownKeys || r.lateField(key) != "" || r.options.isUnitOrZone(key)) && (unknown == "" || key < unknown):
-			unknown = key
+		case ok:
+			fields[col] = text
+		case (r.refusesUnknownKeys || r.lateField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
+			unknownKey = key
 		}
 	}
 	switch {
-	case unknown == "":
+	case unknownKey == "":
 		if row.setError(r.unitError(fields)); row.fault != nil {
 			return true
 		}
-		field := func(at int) string { return fields[at] }
-		isListed = r.fillRow(row, field)
-		r.setRowZone(row, field)
+		cellAt := func(col int) string { return fields[col] }
+		isListed = r.fillRow(row, cellAt)
+		r.setRowZone(row, cellAt)
 		return isListed
-	case r.options.isUnitOrZone(unknown):
-		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: is not in the first lines; write it in each line", unknown))
+	case r.options.isUnitOrZone(unknownKey):
+		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: is not in the first lines; write it in each line", unknownKey))
 	case r.refusesUnknownKeys:
-		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknown))
+		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
-			"%q: seems to be the %s, and the first lines lack it; say --column '%s=%s'", unknown, r.lateField(unknown), unknown, r.lateField(unknown)))
+			"%q: seems to be the %s, and the first lines lack it; say --column '%s=%s'", unknownKey, r.lateField(unknownKey), unknownKey, r.lateField(unknownKey)))
 	}
 	return true
 }
 
-// maxLateKeys is the largest number of keys in lateKeys.
+// maxLateKeys limits the size of the r.lateKeys cache.
 const maxLateKeys = 1000
 
-// lateField returns the field of a key that does not occur in the first lines. It is empty if the
-// key can be ignored. A key with a field of a payment, or with the end of a listing, must not be
-// ignored.
+// lateField handles a key that was absent from the first lines and so has no column. If ignoring
+// the key would lose payment data or a delisting, lateField returns its field so that the row can
+// be rejected. Otherwise it returns "".
 func (r *RowReader) lateField(key string) string {
-	field, known := r.lateKeys[key]
-	if known {
+	field, ok := r.lateKeys[key]
+	if ok {
 		return field
 	}
-	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.has(field) && !isSubject(field) || r.isList && field != "delisted" {
+	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isList && field != "delisted" {
 		field = ""
 	}
 	if helper := r.options.helperField(key); helper == helperState || helper == helperEnded {
@@ -154,9 +153,9 @@ func (r *RowReader) lateField(key string) string {
 
 var errNotObject = bilingual.Errorf("不是 JSON 对象，请每行写一个对象", "not a JSON object; write one object a line")
 
-// decodeObject decodes a line key by key, so that it notices a key that occurs twice.
-// json.Unmarshal into a map would keep only the second value.
-func (r *RowReader) decodeObject(text string) (object map[string]any, fault error) {
+// decodeObject decodes a line key by key in order to detect duplicate keys. json.Unmarshal would
+// silently keep the last value.
+func (r *RowReader) decodeObject(text string) (object map[string]any, err error) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	if begin, err := decoder.Token(); err != nil || begin != json.Delim('{') {
@@ -187,10 +186,9 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, fault erro
 	return object, nil
 }
 
-// isUsedKey reports whether the reader uses the value of a key.
 func (r *RowReader) isUsedKey(key string) bool {
-	at, known := r.keyIndexes[key]
-	return known && r.isUsedColumn(at)
+	col, ok := r.keyIndexes[key]
+	return ok && r.isUsedColumn(col)
 }
 
 // scalarText returns a JSON value as text. It returns false for an array or an object.

@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// One key of a JSON object can have the unit or the time zone for other keys, like a column of a
-// table.
+// Like a table column, a JSON key can specify the unit or time zone of other values.
 func TestUnitAndZoneAreReadFromJSONKeys(t *testing.T) {
 	const first = `{"金额":"12.50","单位":"元","时间":"2026-12-20 02:00:00","时区":"UTC","渠道":"app"}` + "\n"
 	for _, columns := range [][]Column{nil, {{Name: "渠道", Field: "channel"}}} {

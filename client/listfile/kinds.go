@@ -9,30 +9,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// similarKinds maps a kind to another kind whose identifiers look the same, because the title of a
-// column may name the wrong kind. An agent has a credit code as every company has, and many tables
-// call a card number an account.
+// similarKinds maps an identifier kind to a look-alike kind that column titles often use instead.
+// Agents and companies both have credit codes, and many tables call a card number an account.
 var similarKinds = map[risk.Kind]risk.Kind{risk.KindAgent: risk.KindCompany, risk.KindCompany: risk.KindAgent, risk.KindCard: risk.KindAccount}
 
-// adjustKind changes the kind of a column to the kind that the user has asked for, if the
-// identifiers of both kinds look the same. It returns an error if the file has only identifiers of
-// other kinds. Columns that the user has named keep their kind. In JSON, only keys that occur in
-// the file are considered.
+// adjustKind makes sure that the file has a column of the requested kind, r.kind. If it only has a
+// column of a similar kind, that column is converted, unless the user mapped it explicitly. If all
+// its identifiers are of other kinds, adjustKind returns an error. For JSON, only keysInFile are
+// considered.
 func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	if r.kind == 0 {
 		return nil
 	}
-	similar, otherColumns := -1, []string(nil)
+	similarIndex, otherColumns := -1, []string(nil)
 	for i, c := range r.Columns {
-		kind, isKind := kindOf(c.Field)
+		kind, isKind := fieldKind(c.Field)
 		if r.refusesUnknownKeys && !slices.Contains(keysInFile, c.Name) {
 			continue
 		}
 		switch {
 		case c.Field == "value" || isKind && kind == r.kind:
 			return nil
-		case isKind && kind == similarKinds[r.kind] && i >= r.namedCount && similar < 0:
-			similar = i
+		case isKind && kind == similarKinds[r.kind] && i >= r.mappedCount && similarIndex < 0:
+			similarIndex = i
 		}
 		if isKind {
 			otherColumns = append(otherColumns, fmt.Sprintf("%q of kind %s", c.Name, kind))
@@ -41,14 +40,14 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	if len(otherColumns) == 0 {
 		return nil
 	}
-	if similar >= 0 {
-		role, _, hasRole := strings.Cut(r.Columns[similar].Field, ".")
+	if similarIndex >= 0 {
+		role, _, hasRole := strings.Cut(r.Columns[similarIndex].Field, ".")
 		field := r.kind.String()
 		if hasRole {
 			field = role + "." + field
 		}
 		if slices.Contains(o.Fields, field) {
-			r.Columns[similar].Field = field
+			r.Columns[similarIndex].Field = field
 			return nil
 		}
 	}
@@ -56,8 +55,8 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 		"kind: the file has no column of kind %s, and %s; name the one that is meant with --column NAME=%s, or another kind with --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
 }
 
-// kindOf returns the kind of the identifiers in a field, with or without a role in a payment.
-func kindOf(field string) (risk.Kind, bool) {
+// fieldKind returns the identifier kind of a field such as "phone" or "payee.phone".
+func fieldKind(field string) (risk.Kind, bool) {
 	if _, rest, hasRole := strings.Cut(field, "."); hasRole {
 		field = rest
 	}

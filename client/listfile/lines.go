@@ -12,17 +12,17 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// maxLineBytes is the largest length of a line. A longer line is rejected, and the reader continues
+// maxLineBytes is the maximum length of a line. A longer line is rejected, and the reader continues
 // with the next line.
 const maxLineBytes = 64 << 10
 
-// line is one physical line, without its end.
+// line is one physical line, without the line terminator.
 type line struct {
 	number int
 	text   string
-	fault  error // why the line cannot be used; its text may be cut off
+	fault  error // set if the line is unusable; text may be truncated
 
-	// The other fields are set only for a row of a workbook.
+	// The remaining fields are set only for workbook rows.
 	cells        []string
 	merged       []mergedRange // merged ranges that include the row
 	uncalculated []int         // columns whose formula has no result
@@ -34,14 +34,14 @@ type lineReader struct {
 	in     *bufio.Reader
 	rows   *sheetRows // the rows of a workbook; nil for a text file
 	number int
-	// The form in which the file was saved.
-	encoding      string
-	sheet         string
-	otherSheets   []string // sheets that are not read
-	laterSheets   []string // sheets that are read after this sheet
-	unreadTables  []string // sheets that have a table and are not read
-	separator     byte
-	returnedLines []line // lines that were put back, in reverse order
+	// How the file was saved.
+	encoding     string
+	sheet        string
+	otherSheets  []string // sheets that are not read
+	laterSheets  []string // sheets that are read after this sheet
+	unreadTables []string // skipped sheets that contain a table
+	separator    byte
+	pushedBack   []line // a stack of lines to be read again
 }
 
 func newLineReader(in io.Reader, o *RowOptions, isKnownTitle func(title string) bool) (*lineReader, error) {
@@ -66,9 +66,9 @@ func newLineReader(in io.Reader, o *RowOptions, isKnownTitle func(title string) 
 // next returns the next line, and io.EOF after the last line. Any other error applies to the whole
 // file.
 func (r *lineReader) next() (line, error) {
-	if n := len(r.returnedLines); n > 0 {
-		l := r.returnedLines[n-1]
-		r.returnedLines = r.returnedLines[:n-1]
+	if n := len(r.pushedBack); n > 0 {
+		l := r.pushedBack[n-1]
+		r.pushedBack = r.pushedBack[:n-1]
 		return l, nil
 	}
 	if r.rows != nil {
@@ -116,6 +116,6 @@ func (r *lineReader) skipLine() error {
 
 func (r *lineReader) putBack(lines []line) {
 	for i := len(lines) - 1; i >= 0; i-- {
-		r.returnedLines = append(r.returnedLines, lines[i])
+		r.pushedBack = append(r.pushedBack, lines[i])
 	}
 }

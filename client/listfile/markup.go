@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// maxTokenBytes is the largest size of a text in a workbook. A spreadsheet allows 32,767 characters
-// in a cell, and a character can take eight bytes of XML.
+// maxTokenBytes limits the size of one XML token. A spreadsheet allows 32,767 characters in a cell,
+// and a character can take eight bytes of XML.
 const maxTokenBytes = 1 << 20
 
-// markup reads the XML of a workbook as a stream. It ignores the namespace prefixes of names.
-type markup struct {
+// xmlReader streams the XML of a workbook, ignoring namespace prefixes.
+type xmlReader struct {
 	xml *xml.Decoder
 	in  *tokenLimiter
 }
@@ -25,9 +25,9 @@ type element struct {
 	attrs []xml.Attr
 }
 
-func newMarkup(in io.Reader) *markup {
+func newXMLReader(in io.Reader) *xmlReader {
 	limiter := &tokenLimiter{Reader: bufio.NewReaderSize(in, 64<<10)}
-	return &markup{xml: xml.NewDecoder(limiter), in: limiter}
+	return &xmlReader{xml: xml.NewDecoder(limiter), in: limiter}
 }
 
 func (e element) attribute(name string) string {
@@ -39,13 +39,13 @@ func (e element) attribute(name string) string {
 	return ""
 }
 
-func (m *markup) token() (xml.Token, error) {
+func (m *xmlReader) token() (xml.Token, error) {
 	m.in.bytesLeft = maxTokenBytes
 	return m.xml.RawToken()
 }
 
 // next returns the next start tag.
-func (m *markup) next() (element, error) {
+func (m *xmlReader) next() (element, error) {
 	for {
 		t, err := m.token()
 		if err != nil {
@@ -57,11 +57,10 @@ func (m *markup) next() (element, error) {
 	}
 }
 
-// text returns the text of an element whose start tag was just read, up to its end tag. In an
-// element v, all text counts. In other elements, only the text inside of elements t counts; there
-// are several if parts of a cell have different fonts. The pronunciation of a word, in an element
-// rPh, is left out.
-func (m *markup) text(end string) (string, error) {
+// text returns the text of the current element, reading up to the end tag named end. For <v>, that
+// is all character data. For other elements it is the content of their <t> children, one for each
+// font run. Phonetic hints (<rPh>) are skipped.
+func (m *xmlReader) text(end string) (string, error) {
 	var content strings.Builder
 	isText, isPronunciation := end == "v", false
 	for {
@@ -109,8 +108,8 @@ func unescape(text string) string {
 	})
 }
 
-// tokenLimiter returns an error in the middle of an XML token that is too long, before the whole token is in memory.
-// The field bytesLeft is the number of bytes that the current token can still have.
+// tokenLimiter fails once bytesLeft is used up, so that an oversized XML token is never held in
+// memory.
 type tokenLimiter struct {
 	*bufio.Reader
 	bytesLeft int

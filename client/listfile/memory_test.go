@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// generatedList is a reader that makes the lines of a long list only when they are read.
+// generatedList is an io.Reader that generates a long list on demand.
 type generatedList struct {
 	linesLeft int
 	line      []byte
@@ -29,9 +29,9 @@ func (g *generatedList) Read(p []byte) (n int, err error) {
 	return n, nil
 }
 
-// A list may be longer than the memory of this machine.
+// A list may be too large to fit in memory.
 func TestReturnedRowsAreNotKeptInMemory(t *testing.T) {
-	const lines = 200_000 // kept in memory, they would need far more than maxGrowth
+	const lines = 200_000 // far more than maxGrowth if retained
 	rows, err := NewRowReader(&generatedList{linesLeft: lines, line: []byte("ip,note\n")}, RowOptions{Format: FormatCSV, Fields: []string{"ip", "note", "reference"}})
 	if err != nil {
 		t.Fatal(err)

@@ -18,22 +18,22 @@ type mergedRange struct {
 	text        string
 }
 
-// maxMerged is the largest number of merged ranges in a sheet.
+// maxMerged is the maximum number of merged ranges in a sheet.
 const maxMerged = 1 << 20
 
 func (m *mergedRange) String() string {
 	return fmt.Sprintf("%s%d:%s%d", columnName(m.left), m.top, columnName(m.right), m.bottom)
 }
 
-// readMerged finds the merged ranges and the hidden rows of a sheet. The file has the merged ranges
-// after the rows, so the sheet is unpacked twice: once for the ranges, and once for the rows.
+// readMerged returns the merged ranges and hidden rows of a sheet. The ranges are stored after the
+// rows, so this takes a separate pass over the sheet.
 func (b *workbook) readMerged(part string) (ranges []mergedRange, hidden []int, err error) {
 	in, err := b.open(part, maxSheetBytes)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer in.Close()
-	m := newMarkup(in)
+	m := newXMLReader(in)
 	if hidden, err = m.skipRows(); err != nil {
 		return nil, nil, err
 	}
@@ -64,7 +64,7 @@ func (b *workbook) readMerged(part string) (ranges []mergedRange, hidden []int, 
 
 // skipRows reads to the end tag of a sheet's rows without parsing them as XML. It returns the
 // numbers of the hidden rows.
-func (m *markup) skipRows() (hidden []int, err error) {
+func (m *xmlReader) skipRows() (hidden []int, err error) {
 	var rows hiddenRows
 	for {
 		tag, err := m.in.ReadSlice('>')
@@ -80,7 +80,7 @@ func (m *markup) skipRows() (hidden []int, err error) {
 	}
 }
 
-// parseCellName reads the name of a cell, such as C12. The row is 0 if the name is invalid.
+// parseCellName parses a cell reference such as C12. The row is 0 if the reference is invalid.
 func parseCellName(name string) (column, row int) {
 	column = -1
 	for i := range len(name) {

@@ -9,14 +9,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sdnReader reads the US Treasury's list of specially designated nationals. The list has two files:
-// sdn.csv with the records, and alt.csv with aliases. They may be joined in any order. The files
-// have no header, and an empty field is written -0-. Names have their own fields. All other
-// identifiers are in the remarks of sdn.csv, as free text; see
-// https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
+// sdnReader reads the US Treasury's list of specially designated nationals (SDN). The list consists
+// of sdn.csv, with the records, and alt.csv, with aliases. The two files may be concatenated in
+// either order. They have no header, and write an empty field as -0-.
+//
+// Names have dedicated fields. All other identifiers appear as free text in the remarks of sdn.csv.
+// See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
 type sdnReader struct {
 	lines        *lineReader
-	kinds        map[string]risk.Kind // by number of the record; 0 for ships and aircraft
+	kinds        map[string]risk.Kind // by record number; 0 for ships and aircraft
 	earlyAliases []sdnAlias           // aliases that were read before their records
 	hasAliases   bool                 // a record of alt.csv was read
 }
@@ -30,10 +31,10 @@ type sdnAlias struct {
 const (
 	sdnColumns = 12
 	altColumns = 5
-	// sdnRemarks is the length at which the list cuts off remarks.
-	sdnRemarks = 1000
-	sdnNothing = "-0-"
-	sdnEnd     = "\x1a" // marks the end of a file, as under DOS
+	// sdnMaxRemarks is the length at which the Treasury truncates remarks.
+	sdnMaxRemarks = 1000
+	sdnEmptyField = "-0-"
+	sdnEOF        = "\x1a" // DOS end-of-file marker
 )
 
 const (
@@ -72,15 +73,14 @@ func (r *sdnReader) next() (party, error) {
 	return p, nil
 }
 
-// record returns the next record, and empties its fields that are -0-. The line numbers begin again
-// in the second file.
+// record returns the next record, with -0- replaced by "". Line numbers restart in the second file.
 func (r *sdnReader) record() (record, error) {
 	rec, err := nextRecord(r.lines)
-	for err == nil && rec.text == sdnEnd {
+	for err == nil && rec.text == sdnEOF {
 		r.lines.number = 0
 		rec, err = nextRecord(r.lines)
 	}
-	if strings.HasPrefix(rec.text, sdnEnd) { // the second file begins here
+	if strings.HasPrefix(rec.text, sdnEOF) { // the second file begins here
 		r.lines.number, rec.line = 1, 1
 	}
 	if err != nil || rec.fault != nil {
@@ -91,9 +91,9 @@ func (r *sdnReader) record() (record, error) {
 			"the record has %d columns; one of sdn.csv has %d, and one of alt.csv %d", len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
-	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEnd)
+	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
 	for i, field := range rec.fields {
-		if rec.fields[i] = strings.TrimSpace(field); rec.fields[i] == sdnNothing {
+		if rec.fields[i] = strings.TrimSpace(field); rec.fields[i] == sdnEmptyField {
 			rec.fields[i] = ""
 		}
 	}
@@ -121,9 +121,9 @@ func (r *sdnReader) aliasParty(a sdnAlias) party {
 	case kind == 0:
 		p.ids = []identifier{{text: a.name, leftOut: leftOutShip}}
 	case kind == risk.KindPerson:
-		p.addNames(kind, putFirstNameFirst(a.name), strong)
+		p.addNames(kind, putFirstNameFirst(a.name), strongAlias)
 	default:
-		p.addNames(kind, a.name, strong)
+		p.addNames(kind, a.name, strongAlias)
 	}
 	return p
 }
@@ -142,16 +142,16 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 	switch partyType {
 	case "individual":
 		kind, nations = risk.KindPerson, sdnNations(items)
-		p.addNames(kind, putFirstNameFirst(name), primary)
+		p.addNames(kind, putFirstNameFirst(name), primaryName)
 	case "":
-		p.addNames(kind, name, primary)
+		p.addNames(kind, name, primaryName)
 	default:
 		p.ids = append(p.ids, identifier{text: name, leftOut: leftOutShip})
 		return 0
 	}
-	if n := len(items) - 1; len(remarks) >= sdnRemarks && !strings.HasSuffix(remarks, ".") {
+	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
 		p.ids = append(p.ids, identifier{text: items[n], fault: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
-			"the remarks end here after %d characters, within a word; list it by hand", sdnRemarks)})
+			"the remarks end here after %d characters, within a word; list it by hand", sdnMaxRemarks)})
 		items = items[:n]
 	}
 	nearCountries := programmeCountries(programme)
@@ -178,23 +178,22 @@ func putFirstNameFirst(name string) string {
 	return name
 }
 
-// sdnNations returns the countries of which a person is a national. If the remarks name none, it
-// returns the countries in which the person may have been born.
+// sdnNations returns a person's nationalities, falling back to the countries of birth.
 func sdnNations(items []string) []string {
-	var nations, births []string
+	var nations, birthCountries []string
 	for _, item := range items {
 		item = trimRemark(item)
 		if name, found := cutLabel(item, []string{"nationality ", "citizen "}); found && !slices.Contains(nations, name) {
 			nations = append(nations, name)
 		}
 		if place, found := cutLabel(item, []string{"POB "}); found {
-			if country := countryAtEnd(place); !slices.Contains(births, country) {
-				births = append(births, country)
+			if country := countryAtEnd(place); !slices.Contains(birthCountries, country) {
+				birthCountries = append(birthCountries, country)
 			}
 		}
 	}
 	if nations == nil {
-		return births
+		return birthCountries
 	}
 	return nations
 }
@@ -208,8 +207,8 @@ func countryAtEnd(place string) string {
 	return parts[len(parts)-1]
 }
 
-// sdnIssuers returns the countries that have issued the numbers of a company, if the remarks name
-// them.
+// sdnIssuers returns the countries that a company's remarks mention as issuers of its registration
+// numbers.
 func sdnIssuers(items []string) (issuers []string) {
 	for _, item := range items {
 		if name, found := cutLabel(trimRemark(item), []string{"nationality of registration "}); found && !slices.Contains(issuers, name) {
@@ -224,37 +223,37 @@ func sdnIssuers(items []string) (issuers []string) {
 	return issuers
 }
 
-// The labels of remarks with an identifier. The most frequent spelling comes first.
+// Labels that introduce an identifier in a remark, most frequent spelling first.
 var (
-	sdnNames  = []string{"a.k.a. ", "f.k.a. ", "n.k.a. "}
-	sdnMails  = []string{"Email Address ", "Email:", "Email "}
-	sdnSites  = []string{"Website ", "Website: "}
-	sdnPhones = []string{"Telephone No. ", "Telephone Number ", "Telephone Number: ", "Telephone: ", "Telephone ",
+	sdnAliasLabels = []string{"a.k.a. ", "f.k.a. ", "n.k.a. "}
+	sdnEmailLabels = []string{"Email Address ", "Email:", "Email "}
+	sdnSiteLabels  = []string{"Website ", "Website: "}
+	sdnPhoneLabels = []string{"Telephone No. ", "Telephone Number ", "Telephone Number: ", "Telephone: ", "Telephone ",
 		"Phone No. ", "Phone Number ", "Phone: ", "PHONE "}
-	sdnCoins = []string{"Digital Currency Address - "}
-	sdnBanks = []string{"SWIFT/BIC "}
-	// sdnProse are the labels of remarks that may have a number, but no identifier of the party.
-	sdnProse = []string{"DOB ", "POB ", "Linked To: ", "Organization ", "Fax", "FAX"}
+	sdnWalletLabels = []string{"Digital Currency Address - "}
+	sdnBICLabels    = []string{"SWIFT/BIC "}
+	// sdnIgnoredLabels introduce remarks that may contain digits but do not identify the party.
+	sdnIgnoredLabels = []string{"DOB ", "POB ", "Linked To: ", "Organization ", "Fax", "FAX"}
 )
 
-// addRemark adds the identifier in a remark. Most remarks have none.
+// addRemark adds the identifier in a remark, if there is one.
 func (p *party) addRemark(kind risk.Kind, item string, nations, nearCountries []string) {
-	if name, found := cutLabel(item, sdnNames); found {
+	if name, found := cutLabel(item, sdnAliasLabels); found {
 		if name = strings.Trim(name, "'"); kind == risk.KindPerson {
 			name = putFirstNameFirst(name)
 		}
-		p.addNames(kind, name, weak)
-	} else if address, found := cutLabel(item, sdnMails); found {
+		p.addNames(kind, name, weakAlias)
+	} else if address, found := cutLabel(item, sdnEmailLabels); found {
 		p.ids = append(p.ids, identifier{kind: risk.KindEmail, value: address, text: item})
-	} else if site, found := cutLabel(item, sdnSites); found {
+	} else if site, found := cutLabel(item, sdnSiteLabels); found {
 		p.addSite(site)
-	} else if number, found := cutLabel(item, sdnPhones); found {
+	} else if number, found := cutLabel(item, sdnPhoneLabels); found {
 		p.addPhone(number)
-	} else if coin, found := cutLabel(item, sdnCoins); found {
+	} else if coin, found := cutLabel(item, sdnWalletLabels); found {
 		p.ids = append(p.ids, identifier{kind: risk.KindWallet, value: strings.Replace(coin, " ", ":", 1), text: item})
-	} else if bic, found := cutLabel(item, sdnBanks); found && kind == risk.KindCompany {
+	} else if bic, found := cutLabel(item, sdnBICLabels); found && kind == risk.KindCompany {
 		p.addBank(bic)
-	} else if _, isProse := cutLabel(item, sdnProse); !isProse {
+	} else if _, isIgnored := cutLabel(item, sdnIgnoredLabels); !isIgnored {
 		p.addRemarkNumber(kind, item, nations, nearCountries)
 	}
 }
@@ -268,14 +267,14 @@ func (p *party) addRemarkNumber(kind risk.Kind, item string, nations, nearCountr
 	if kind == risk.KindCompany {
 		registers = companyRegisters
 	}
-	if registerOf(registers, label).name == "" {
+	if findRegister(registers, label).name == "" {
 		p.ids = append(p.ids, identifier{kind: kind, text: item, leftOut: leftOutNumber})
 		return
 	}
 	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), nationalities: nations, nearCountries: nearCountries})
 }
 
-// removeDates removes the dates on which a document was issued and expires.
+// removeDates strips the issue and expiry dates that follow a document number.
 func removeDates(number string) string {
 	for _, date := range []string{" issued ", " Issued ", " expires ", " Expires "} {
 		number, _, _ = strings.Cut(number, date)

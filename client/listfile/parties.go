@@ -10,12 +10,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A published list has a record for each person or company, with identifiers of several kinds. Each
-// identifier becomes a row of its own, so that one identifier can be rejected and the others
-// accepted.
+// A published list is a sanctions list such as the UN's or OFAC's. It has one record for each party
+// (a person or company), with several identifiers. Each identifier becomes a separate row, so that
+// an invalid identifier does not block the others.
 
-// partyReader returns the records of a published list one after the other, and io.EOF after the
-// last record.
+// partyReader iterates over the records of a published list. It returns io.EOF at the end.
 type partyReader interface{ next() (party, error) }
 
 // party is one record of a list.
@@ -27,14 +26,14 @@ type party struct {
 	ids       []identifier
 }
 
-// identifier is one of the identifiers in a record. An identifier with a fault cannot be listed.
+// identifier is one identifier of a party. It cannot be imported if fault is set.
 type identifier struct {
 	kind        risk.Kind
 	value       string
 	text        string // the text in the source
 	fault       error
 	isWeakAlias bool   // an uncertain alias, for the watch list
-	leftOut     string // the reason why it is left out; empty if it is not
+	leftOut     string // why it is skipped; empty if it is imported
 }
 
 // partyColumns are the columns for the rows of a published list.
@@ -94,12 +93,11 @@ func (r *RowReader) nextParty() (Row, error) {
 	return row, nil
 }
 
-// LeftOut returns the number of records and identifiers that an import leaves out on purpose, by
-// reason. They are not among the rejects.
+// LeftOut returns the number of deliberately skipped records and identifiers, by reason. Rejected
+// rows are not included.
 func (r *RowReader) LeftOut() map[string]int { return r.leftOut }
 
-// Missing returns the name of a file that belongs to the published list and was not read. It is
-// empty if no file is missing.
+// Missing returns the name of a companion file of the published list that was not read, or "".
 func (r *RowReader) Missing() string {
 	if sdn, ok := r.parties.(*sdnReader); ok && !sdn.hasAliases {
 		return "alt.csv"
@@ -111,8 +109,8 @@ func (r *RowReader) Missing() string {
 // each.
 func (r *RowReader) Published() bool { return r.parties != nil }
 
-// Watched returns the kinds of identifiers that a published list may put on the watch list, because
-// they are weak aliases.
+// Watched returns the identifier kinds that may have weak (uncertain) aliases. These aliases go on
+// the watch list.
 func (r *RowReader) Watched() (kinds []risk.Kind) {
 	for _, kind := range []risk.Kind{risk.KindPerson, risk.KindCompany} {
 		if r.parties != nil && (r.onlyKind == 0 || r.onlyKind == kind) {
@@ -128,8 +126,8 @@ func (r *RowReader) LacksAliases(reference string) bool {
 	return ok && sdn.lacksAliases(reference)
 }
 
-// addSite adds a web site. An address without a path becomes a domain or an IP address, so that it
-// covers the whole host. Other addresses become the URL of one page.
+// addSite adds a web site. An address without a path is added as a domain or IP address, to cover
+// the whole host. Any other address is added as a URL.
 func (p *party) addSite(text string) {
 	id := identifier{kind: risk.KindURL, value: text, text: text}
 	if !strings.Contains(text, "://") {

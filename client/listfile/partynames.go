@@ -7,16 +7,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// grade is the certainty with which a name belongs to a party, according to the list.
-type grade int
+// nameQuality is how reliably a name identifies a party, according to the sanctions list.
+type nameQuality int
 
 const (
-	primary grade = iota
-	strong        // an alias
-	weak          // an uncertain alias, or one that many people have
+	primaryName nameQuality = iota
+	strongAlias             // an alias
+	weakAlias               // an uncertain or very common alias
 )
 
-// The reasons for names that are left out. An import counts the names by reason.
+// Reasons for skipping a name, as shown in the import summary.
 const (
 	leftOutWord    = "aliases of one word, which many people have"
 	leftOutLetters = "aliases of up to three letters, which stand for many names"
@@ -24,12 +24,12 @@ const (
 
 // addNames adds the names of a party. A semicolon separates two names. Weak aliases go on the watch
 // list.
-func (p *party) addNames(kind risk.Kind, text string, nameGrade grade) {
+func (p *party) addNames(kind risk.Kind, text string, quality nameQuality) {
 	for _, name := range splitNames(singleSpaces(text)) {
 		for _, form := range nameForms(kind, name) {
-			id := identifier{kind: kind, value: "name/" + form, text: name, isWeakAlias: nameGrade == weak}
-			if nameGrade != primary {
-				id.leftOut = shortAliasReason(kind, form, nameGrade)
+			id := identifier{kind: kind, value: "name/" + form, text: name, isWeakAlias: quality == weakAlias}
+			if quality != primaryName {
+				id.leftOut = shortAliasReason(kind, form, quality)
 			}
 			p.ids = append(p.ids, id)
 		}
@@ -38,7 +38,7 @@ func (p *party) addNames(kind risk.Kind, text string, nameGrade grade) {
 
 // splitNames splits a text at the semicolons outside of brackets.
 func splitNames(text string) (names []string) {
-	depth, from := 0, 0
+	depth, start := 0, 0
 	for i, c := range text + ";" {
 		switch {
 		case c == '(':
@@ -46,28 +46,24 @@ func splitNames(text string) (names []string) {
 		case c == ')':
 			depth = max(0, depth-1)
 		case c == ';' && (depth == 0 || i == len(text)):
-			if name := strings.TrimSpace(text[from:i]); name != "" && !strings.EqualFold(name, "na") {
+			if name := strings.TrimSpace(text[start:i]); name != "" && !strings.EqualFold(name, "na") {
 				names = append(names, name)
 			}
-			from = i + 1
+			start = i + 1
 		}
 	}
 	return names
 }
 
-// maxBrackets is the largest number of bracketed parts in a name. nameForms returns a name with
-// more bracketed parts unchanged.
+// maxBrackets limits the bracketed parts that nameForms analyses. A name with more is returned
+// unchanged.
 const maxBrackets = 8
 
-// nameForms returns the forms under which a name is listed.
+// nameForms returns the variants under which a name is listed:
 //
-// The first form is the whole name, because the text in brackets can distinguish a branch from its
-// parent company: EXAMPLE FOUNDATION (KENYA). A second form has no brackets. It is added for a
-// person. For a company, it is added only if the brackets have nothing but its initials or a
-// number, because these distinguish no branch.
-//
-// If the brackets have a name in another script, or several names, each of these names becomes a
-// form.
+//   - The full name, since brackets can mark a branch: EXAMPLE FOUNDATION (KENYA).
+//   - The name without its bracketed parts. For a company, they must be initials or contain digits.
+//   - Each alternative name in brackets, if it is in another script or there are several.
 func nameForms(kind risk.Kind, name string) []string {
 	outside, groups := splitBrackets(name)
 	if len(groups) > maxBrackets {
@@ -97,11 +93,10 @@ func nameForms(kind risk.Kind, name string) []string {
 	return append(forms, otherNames...)
 }
 
-// splitBrackets splits a name at its outer brackets, into the texts outside and the texts inside of
-// them. The text inside[i] is between outside[i] and outside[i+1]. A bracket that is not closed is
-// an ordinary character.
+// splitBrackets splits a name at its outermost brackets, so that inside[i] lies between outside[i]
+// and outside[i+1]. An unclosed bracket is treated as an ordinary character.
 func splitBrackets(name string) (outside, inside []string) {
-	from, open, depth := 0, 0, 0
+	start, open, depth := 0, 0, 0
 	for i, c := range name {
 		switch {
 		case c == '(':
@@ -110,12 +105,12 @@ func splitBrackets(name string) (outside, inside []string) {
 			}
 		case c == ')' && depth > 0:
 			if depth--; depth == 0 {
-				outside, inside = append(outside, name[from:open]), append(inside, name[open+1:i])
-				from = i + 1
+				outside, inside = append(outside, name[start:open]), append(inside, name[open+1:i])
+				start = i + 1
 			}
 		}
 	}
-	return append(outside, name[from:]), inside
+	return append(outside, name[start:]), inside
 }
 
 // removeBrackets removes brackets with their content.
@@ -145,16 +140,16 @@ func haveDifferentScripts(a, b string) bool {
 		strings.ContainsFunc(a, unicode.IsLetter) && strings.ContainsFunc(b, unicode.IsLetter)
 }
 
-// areInitials reports whether a short word is made of the first letters of the words in a name. The
-// short word may have several letters of one word: EXICO stands for EXAMPLE INDUSTRIAL COMPANY. The
-// name of a country does not count, because it distinguishes a branch.
+// areInitials reports whether short is an acronym of name. An acronym may take several letters from
+// one word: EXICO stands for EXAMPLE INDUSTRIAL COMPANY. A country name is never an acronym,
+// because it marks a branch.
 func areInitials(name, short string) bool {
 	if countryOf(short) != "" || strings.ContainsAny(short, " ") {
 		return false
 	}
-	letters, words := lettersOf(short), [][]rune{}
+	letters, words := upperLetters(short), [][]rune{}
 	for _, word := range strings.FieldsFunc(name, func(c rune) bool { return !unicode.IsLetter(c) }) {
-		words = append(words, lettersOf(word))
+		words = append(words, upperLetters(word))
 	}
 	if len(letters) < 2 || len(letters) > 12 {
 		return false
@@ -162,7 +157,7 @@ func areInitials(name, short string) bool {
 	return canSpell(letters, words) || len(words) > 0 && canSpell(letters, words[1:]) // the first word may be an article
 }
 
-func lettersOf(text string) (letters []rune) {
+func upperLetters(text string) (letters []rune) {
 	for _, c := range strings.ToUpper(text) {
 		if unicode.IsLetter(c) {
 			letters = append(letters, c)
@@ -171,22 +166,21 @@ func lettersOf(text string) (letters []rune) {
 	return letters
 }
 
-// canSpell reports whether the letters can be taken from the words in their order. The first letter
-// has to come from the first word. If any letter comes from a word, the first letter of that word
-// has to be used, too.
+// canSpell reports whether letters can be picked from words, in order. The first word must
+// contribute, and every contributing word must supply its initial.
 func canSpell(letters []rune, words [][]rune) bool {
 	isSpelt := make([]bool, len(letters)+1) // isSpelt[n]: the words so far can spell the first n letters
 	isSpelt[0] = true
 	for i, word := range words {
-		for from := len(letters) - 1; from >= 0; from-- {
-			if !isSpelt[from] || i > 0 && from == 0 {
+		for start := len(letters) - 1; start >= 0; start-- {
+			if !isSpelt[start] || i > 0 && start == 0 {
 				continue
 			}
-			at := from
+			next := start
 			for j, c := range word {
-				if at < len(letters) && c == letters[at] {
-					at++
-					isSpelt[at] = true
+				if next < len(letters) && c == letters[next] {
+					next++
+					isSpelt[next] = true
 				} else if j == 0 {
 					break
 				}
@@ -196,16 +190,16 @@ func canSpell(letters []rune, words [][]rune) bool {
 	return isSpelt[len(letters)]
 }
 
-// shortAliasReason returns the reason to leave out a short alias. It returns an empty text for an alias that is long
-// enough. An alias with a space is long enough, because it has several words. So is an alias of two Chinese, Japanese
-// or Korean characters, because such names are written without a space.
-func shortAliasReason(kind risk.Kind, name string, nameGrade grade) string {
-	letters := lettersOf(name)
+// shortAliasReason returns the reason to skip a short alias, or "" if the alias is long enough.
+// Several words are always long enough. So are two Chinese, Japanese or Korean characters, since
+// these names are written without spaces.
+func shortAliasReason(kind risk.Kind, name string, quality nameQuality) string {
+	letters := upperLetters(name)
 	if strings.Contains(name, " ") || len(letters) > 1 && unicode.In(letters[0], unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana) {
 		return ""
 	}
 	switch {
-	case kind == risk.KindPerson || nameGrade == weak:
+	case kind == risk.KindPerson || quality == weakAlias:
 		return leftOutWord
 	case len(letters) <= 3:
 		return leftOutLetters

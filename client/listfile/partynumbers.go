@@ -14,18 +14,16 @@ import (
 
 // register is a register of persons or companies, or a type of document.
 type register struct {
-	word    string // a description that contains this text means the register
+	word    string // substring that identifies it in a description
 	name    string // name of the register in listed identifiers
 	country string // code of the issuer, if it is always the same country
 }
 
-// worldwide has the registers that one organisation keeps for all countries, with the country in
-// which it has its seat. If a list names a country beside such a number, it is the country of the
-// company and not of the register.
-var worldwide = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
+// globalRegisters maps each worldwide register to the country where it is based. A country
+// mentioned next to such a number is the company's, not the issuer's.
+var globalRegisters = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
 
-// personRegisters and companyRegisters are in order of priority: the first register whose word is
-// in the description counts.
+// personRegisters and companyRegisters are in priority order. The first match wins.
 var personRegisters = []register{
 	{"driv", "DRIVING-LICENCE", ""}, {"travel doc", "TRAVEL-DOCUMENT", ""}, {"laissez", "TRAVEL-DOCUMENT", ""},
 	{"passport", "PASSPORT", ""}, {"passeport", "PASSPORT", ""}, {"pasaporte", "PASSPORT", ""},
@@ -55,10 +53,10 @@ var companyRegisters = []register{
 	{"business number", "REGISTRATION", ""}, {"file number", "REGISTRATION", ""}, {"legal entity", "REGISTRATION", ""},
 }
 
-// registerOf finds the register of a number by its descriptions. The most exact description comes
-// first.
-func registerOf(registers []register, texts ...string) register {
-	for _, text := range texts {
+// findRegister returns the register for the first description that matches. Pass the most specific
+// description first.
+func findRegister(registers []register, descriptions ...string) register {
+	for _, text := range descriptions {
 		text = " " + strings.ToLower(singleSpaces(text)) + " "
 		for _, r := range registers {
 			if strings.Contains(text, r.word) {
@@ -69,7 +67,8 @@ func registerOf(registers []register, texts ...string) register {
 	return register{}
 }
 
-// labelEnds are the last words of a label before a number, without points and brackets.
+// labelEnds is the set of words that can end a label such as "Passport No.", without surrounding
+// punctuation.
 var labelEnds = func() map[string]bool {
 	words := map[string]bool{}
 	for _, word := range strings.Fields("no number # id card code passport license licence certificate account registry registration nacional electoral " +
@@ -97,8 +96,8 @@ func cutNumberLabel(item string) (label, number string, found bool) {
 	return strings.Join(fields[:end], " "), strings.Join(fields[end:], " "), true
 }
 
-// issuerByForm returns the country of a number that has a typical form: a number of the German
-// commercial register, or a Russian (ОГРН) or Chinese number with a valid check digit.
+// issuerByForm infers the country from the format of a number. It recognises German commercial
+// register numbers, and Russian (ОГРН) and Chinese numbers with a valid check digit.
 func issuerByForm(number string) string {
 	_, idErr := token.Normalise(risk.KindPerson, "CN-ID/"+number)
 	if _, creditErr := token.Normalise(risk.KindCompany, number); idErr == nil || creditErr == nil {
@@ -113,9 +112,9 @@ func issuerByForm(number string) string {
 	return ""
 }
 
-// issuerIn finds the country in a label, such as UK Company Number or Kenyan ID No.
-func issuerIn(label string) string {
-	if code := countryBefore(label); code != "" {
+// issuerFromLabel finds the country in a label, such as UK Company Number or Kenyan ID No.
+func issuerFromLabel(label string) string {
+	if code := leadingCountry(label); code != "" {
 		return code
 	}
 	for _, word := range strings.Fields(label) {
@@ -127,8 +126,7 @@ func issuerIn(label string) string {
 	return ""
 }
 
-// adjectives maps adjectives and abbreviations to countries. It also has places such as Delaware
-// that have registers of their own.
+// adjectives maps adjectives, abbreviations and regions such as Delaware to country codes.
 var adjectives = map[string]string{
 	"afghan": "AF", "algerian": "DZ", "australian": "AU", "belgian": "BE", "bosnian": "BA", "british": "GB", "canadian": "CA", "car": "CF",
 	"chinese": "CN", "congolese": "CD", "danish": "DK", "delaware": "US", "dubai": "AE", "dutch": "NL", "egyptian": "EG", "filipino": "PH",
@@ -140,21 +138,21 @@ var adjectives = map[string]string{
 	"ukrainian": "UA", "yemeni": "YE",
 }
 
-// document is an identity document, or an entry in a register, with the words of the list.
+// document is an identity document or a register entry, as the sanctions list describes it.
 type document struct {
-	descriptions  []string // the most exact description first
+	descriptions  []string // most specific first
 	number        string   // the number, perhaps with words around it
 	country       string   // English name of the issuer
-	nationalities []string // of the person; for a company, issuers of other numbers
-	nearCountries []string // of the address or programme, if nationalities is empty
+	nationalities []string // for a company, the issuers of its other numbers
+	nearCountries []string // from the address or programme; a fallback
 }
 
-// documentWords are the words before a number that name no issuer.
+// documentWords are generic words that may precede a number without indicating an issuer.
 const documentWords = " diplomatic service provisional passport national identity identification card personal social security number no "
 
-// addNumber adds an identity document as country/document/number, or an entry of a company in a
-// register as country/register/number. If the list does not name the issuer, it adds the number for
-// each country that may have issued it; see [document.issuers].
+// addNumber adds a person's document as country/document/number, or a company's register entry as
+// country/register/number. If the issuer is unknown, it adds one identifier for each candidate
+// country; see [document.issuers].
 func (p *party) addNumber(kind risk.Kind, d document) {
 	text := singleSpaces(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
 	if d.country != "" {
@@ -166,23 +164,23 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	if kind != risk.KindPerson {
 		registers, form = companyRegisters, "country/register/number"
 	}
-	reg := registerOf(registers, append([]string{words}, d.descriptions...)...)
+	reg := findRegister(registers, append([]string{words}, d.descriptions...)...)
 	compact := strings.NewReplacer(" ", "", "-", "", ".", "").Replace(number)
 	if strings.HasPrefix(reg.word, "legal entity") && len(compact) == 20 {
 		reg.name = "LEI"
 	}
 	countries := d.issuers(words, compact, brackets, reg)
-	var fault error
+	var err error
 	switch {
 	case reg.name == "":
-		fault = bilingual.Errorf("无法判断证件类型", "it is not clear what document this is")
+		err = bilingual.Errorf("无法判断证件类型", "it is not clear what document this is")
 	case len(countries) == 0:
-		fault = bilingual.Errorf("无法判断签发国家", "it is not clear which country issued this")
+		err = bilingual.Errorf("无法判断签发国家", "it is not clear which country issued this")
 	case number == "":
-		fault = bilingual.Errorf("号码夹在文字中", "the number stands among words")
+		err = bilingual.Errorf("号码夹在文字中", "the number stands among words")
 	}
-	if fault != nil {
-		id.fault = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, fault, form)
+	if err != nil {
+		id.fault = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, err, form)
 		p.ids = append(p.ids, id)
 		return
 	}
@@ -199,18 +197,18 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	}
 }
 
-// issuer returns the code of the country that issued a document. If the code is empty and isNamed
-// is true, the list names an issuer that is not known here.
+// issuer returns the code of the issuing country. An empty code with isNamed set means that the
+// list names an issuer that we do not recognise.
 func (d *document) issuer(words, number, brackets string, reg register) (country string, isNamed bool) {
 	switch {
-	case worldwide[reg.name] != "":
-		return worldwide[reg.name], true
+	case globalRegisters[reg.name] != "":
+		return globalRegisters[reg.name], true
 	case d.country != "":
 		return countryOf(d.country), true
 	}
-	code := countryBefore(brackets)
+	code := leadingCountry(brackets)
 	for _, description := range append([]string{words}, d.descriptions...) {
-		code = cmp.Or(code, issuerIn(description))
+		code = cmp.Or(code, issuerFromLabel(description))
 	}
 	if code = cmp.Or(code, issuerByForm(number), reg.country); code != "" {
 		return code, true
@@ -220,10 +218,10 @@ func (d *document) issuer(words, number, brackets string, reg register) (country
 	})
 }
 
-// addBank adds a bank by its BIC (ISO 9362), in which the country follows four letters.
+// addBank adds a bank by its BIC (ISO 9362). Characters 5 and 6 of a BIC are the country.
 func (p *party) addBank(bic string) {
 	id := identifier{kind: risk.KindCompany, text: "SWIFT/BIC " + bic}
-	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isOddInNumber) {
+	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
 		id.fault = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC has 8 or 11 characters; list it by hand as country/BIC/number")
 	} else {
 		id.value = bic[4:6] + "/BIC/" + bic
@@ -231,19 +229,19 @@ func (p *party) addBank(bic string) {
 	p.ids = append(p.ids, id)
 }
 
-// splitNumber separates a number from the words before it. The result brackets is the text in
-// brackets, after a comma or after the number. The number is empty if it cannot be separated with
-// certainty.
+// splitNumber splits text such as "Passport 123 (Iran)" into the leading words, the number and a
+// trailing note. The note, returned as brackets, may be in brackets, follow a comma, or simply
+// follow the number. The number is empty if the split is uncertain.
 func splitNumber(text string) (words, number, brackets string) {
 	text = singleSpaces(text)
 	for strings.HasSuffix(text, ")") {
-		at := strings.LastIndexByte(text, '(')
-		if at <= 0 {
+		open := strings.LastIndexByte(text, '(')
+		if open <= 0 {
 			break
 		}
-		if content := text[at+1 : len(text)-1]; len(content) == 1 && text[at-1] != ' ' {
-			text = text[:at] + content // the brackets have a check digit, as in K123456(7)
-		} else if text = strings.TrimSpace(text[:at]); countryOf(brackets) == "" {
+		if content := text[open+1 : len(text)-1]; len(content) == 1 && text[open-1] != ' ' {
+			text = text[:open] + content // the brackets have a check digit, as in K123456(7)
+		} else if text = strings.TrimSpace(text[:open]); countryOf(brackets) == "" {
 			brackets = content
 		}
 	}
@@ -267,16 +265,16 @@ func splitNumber(text string) (words, number, brackets string) {
 		fields, brackets = fields[:end], cmp.Or(brackets, strings.Join(fields[end:], " ")) // the text after the number is the place of the register
 	}
 	for _, field := range fields {
-		if strings.ContainsFunc(field, isOddInNumber) || strings.EqualFold(strings.Trim(field, ".:"), "no") {
+		if strings.ContainsFunc(field, isInvalidInNumber) || strings.EqualFold(strings.Trim(field, ".:"), "no") {
 			return words, "", brackets
 		}
 	}
 	return words, strings.ReplaceAll(strings.Join(fields, " "), "/", "-"), brackets
 }
 
-// countryBefore finds the name of a country at the beginning of a text. The longest name of a
-// country has eight words, so ten are enough.
-func countryBefore(text string) string {
+// leadingCountry returns the code of the country named at the start of text. It tries up to ten
+// words; the longest country name has eight.
+func leadingCountry(text string) string {
 	fields := strings.Fields(text)
 	for n := min(len(fields), 10); n > 0; n-- {
 		if code := countryOf(strings.Join(fields[:n], " ")); code != "" {
@@ -297,6 +295,6 @@ func countLetters(text string) (n int) {
 	return n
 }
 
-func isOddInNumber(c rune) bool {
+func isInvalidInNumber(c rune) bool {
 	return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("-/.()", c)
 }

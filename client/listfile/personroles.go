@@ -9,38 +9,36 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Tables of cases have identifiers of suspects, victims and officers. An import of a list takes
-// only the identifiers of the suspects. If the table has only identifiers of victims, the import
-// takes these, and gives them the role victim.
+// A table about a fraud case may identify suspects, victims and police officers. An import lists
+// only the suspects. If the table identifies only victims, they are imported with the role
+// "victim".
 
-// The roles of people in a case. A field can begin with a role: victim.phone.
+// Role prefixes of fields, as in victim.phone.
 const (
-	ofSuspect = "suspect."
-	ofVictim  = "victim."
-	ofStaff   = "staff."
+	suspectPrefix = "suspect."
+	victimPrefix  = "victim."
+	staffPrefix   = "staff."
 )
 
-// partyWords has the words at the beginning of a title that name a party of a payment, or a role in
-// a case.
+// partyWords maps title prefixes to a payment party or to a role in a case.
 var partyWords = []struct{ prefix, role string }{
 	{"收款方", "payee."}, {"收款人", "payee."}, {"收款", "payee."}, {"收方", "payee."}, {"转入方", "payee."}, {"转入", "payee."}, {"入账", "payee."},
 	{"付款方", "payer."}, {"付款人", "payer."}, {"付款", "payer."}, {"付方", "payer."}, {"转出方", "payer."}, {"转出", "payer."}, {"汇款人", "payer."}, {"汇款", "payer."}, {"扣款", "payer."},
 	{"payee_", "payee."}, {"payer_", "payer."}, {"beneficiary_", "payee."}, {"recipient_", "payee."}, {"receiver_", "payee."}, {"to_", "payee."}, {"sender_", "payer."}, {"remitter_", "payer."}, {"from_", "payer."},
-	{"犯罪嫌疑人", ofSuspect}, {"嫌疑人", ofSuspect}, {"嫌疑", ofSuspect}, {"涉案人员", ofSuspect}, {"涉案人", ofSuspect}, {"涉案", ofSuspect}, {"涉诈", ofSuspect}, {"涉赌", ofSuspect}, {"可疑", ofSuspect}, {"诈骗", ofSuspect},
-	{"被举报人", ofSuspect}, {"被举报", ofSuspect}, {"对方", ofSuspect}, {"suspect_", ofSuspect}, {"suspects_", ofSuspect}, {"fraudster_", ofSuspect}, {"offender_", ofSuspect},
-	{"受害人", ofVictim}, {"受害者", ofVictim}, {"被害人", ofVictim}, {"受骗人", ofVictim}, {"被骗人", ofVictim}, {"事主", ofVictim}, {"报案人", ofVictim}, {"victim_", ofVictim}, {"victims_", ofVictim},
-	{"承办民警", ofStaff}, {"办案民警", ofStaff}, {"民警", ofStaff}, {"承办人", ofStaff}, {"办案人", ofStaff}, {"经办人员", ofStaff}, {"经办人", ofStaff}, {"经办", ofStaff}, {"填报人", ofStaff}, {"填表人", ofStaff},
-	{"审核人", ofStaff}, {"店员", ofStaff}, {"收银员", ofStaff}, {"操作员", ofStaff}, {"举报人", ofStaff}, {"客户经理", ofStaff}, {"officer_", ofStaff}, {"handler_", ofStaff}, {"reporter_", ofStaff}, {"clerk_", ofStaff},
+	{"犯罪嫌疑人", suspectPrefix}, {"嫌疑人", suspectPrefix}, {"嫌疑", suspectPrefix}, {"涉案人员", suspectPrefix}, {"涉案人", suspectPrefix}, {"涉案", suspectPrefix}, {"涉诈", suspectPrefix}, {"涉赌", suspectPrefix}, {"可疑", suspectPrefix}, {"诈骗", suspectPrefix},
+	{"被举报人", suspectPrefix}, {"被举报", suspectPrefix}, {"对方", suspectPrefix}, {"suspect_", suspectPrefix}, {"suspects_", suspectPrefix}, {"fraudster_", suspectPrefix}, {"offender_", suspectPrefix},
+	{"受害人", victimPrefix}, {"受害者", victimPrefix}, {"被害人", victimPrefix}, {"受骗人", victimPrefix}, {"被骗人", victimPrefix}, {"事主", victimPrefix}, {"报案人", victimPrefix}, {"victim_", victimPrefix}, {"victims_", victimPrefix},
+	{"承办民警", staffPrefix}, {"办案民警", staffPrefix}, {"民警", staffPrefix}, {"承办人", staffPrefix}, {"办案人", staffPrefix}, {"经办人员", staffPrefix}, {"经办人", staffPrefix}, {"经办", staffPrefix}, {"填报人", staffPrefix}, {"填表人", staffPrefix},
+	{"审核人", staffPrefix}, {"店员", staffPrefix}, {"收银员", staffPrefix}, {"操作员", staffPrefix}, {"举报人", staffPrefix}, {"客户经理", staffPrefix}, {"officer_", staffPrefix}, {"handler_", staffPrefix}, {"reporter_", staffPrefix}, {"clerk_", staffPrefix},
 }
 
-// otherSide means "other side". It begins the titles for the suspect in a table that the victim has
-// filled in.
+// otherSide means "the other party". Victims use it in titles to refer to the suspect.
 const otherSide = "对方"
 
 // paymentRoles maps a role in a case to the party of the payment.
 var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
 
-// splitRole splits a title into the role that it names and the rest.
+// splitRole splits a title into its role prefix and the remainder.
 func splitRole(title string) (role, rest string) { return splitRoleName(PlainTitle(title)) }
 
 func splitRoleName(name string) (role, rest string) {
@@ -52,7 +50,7 @@ func splitRoleName(name string) (role, rest string) {
 	return "", name
 }
 
-// isContact reports whether a title belongs to a contact person.
+// isContact reports whether a title refers to a contact person.
 func isContact(title string) bool {
 	name := PlainTitle(title)
 	return strings.HasPrefix(name, "联系") || strings.HasPrefix(name, "contact")
@@ -61,39 +59,40 @@ func isContact(title string) bool {
 // personalKinds are the kinds of identifiers that suspects and victims can both have.
 var personalKinds = []risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail, risk.KindCard, risk.KindAccount, risk.KindWallet}
 
-// aboutCase matches the rest of a title that is about the case and not about a person: 涉案金额, 受害人数.
-var aboutCase = regexp.MustCompile(`^数|(?:金额|数|类型|类别|时间|日期|原因|地点|地址|情况|手法|方式|等级|标志|标识|状态|amount|count|type|time|date|reason)$`)
+// caseAttribute matches title remainders that describe the case rather than a person, such as
+// "amount" in "victim amount".
+var caseAttribute = regexp.MustCompile(`^数|(?:金额|数|类型|类别|时间|日期|原因|地点|地址|情况|手法|方式|等级|标志|标识|状态|amount|count|type|time|date|reason)$`)
 
-// identifierColumns has the indexes of the columns with identifiers in a list, by the role of the
-// person.
+// identifierColumns groups the indexes of a list's identifier columns by role.
 type identifierColumns struct {
 	suspects, victims, contacts, payers, payees []int
-	persons                                     []int // kinds that persons have, without a role in the title
+	persons                                     []int // personal identifiers whose title gives no role
 	otherKinds                                  []int // merchants, devices and other kinds
-	// namesSuspects and namesVictims are also set by columns without identifiers, such as 受害人姓名.
-	namesSuspects, namesVictims bool
+	// These are set if any title mentions the role, even a non-identifier column such as "victim
+	// name".
+	mentionsSuspects, mentionsVictims bool
 }
 
 func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identifierColumns) {
 	titlesInFile := r.existingTitles(titles)
-	for at, title := range titles {
+	for col, title := range titles {
 		if !slices.Contains(titlesInFile, title) {
 			continue
 		}
 		role, rest := splitRole(title)
-		if !aboutCase.MatchString(rest) {
-			columns.namesSuspects = columns.namesSuspects || role == ofSuspect
-			columns.namesVictims = columns.namesVictims || role == ofVictim || strings.HasPrefix(title, otherSide)
+		if !caseAttribute.MatchString(rest) {
+			columns.mentionsSuspects = columns.mentionsSuspects || role == suspectPrefix
+			columns.mentionsVictims = columns.mentionsVictims || role == victimPrefix || strings.HasPrefix(title, otherSide)
 		}
-		kind, isKind := kindOf(o.field(title))
+		kind, isKind := fieldKind(o.field(title))
 		if !isKind {
 			continue
 		}
 		group := &columns.otherKinds
 		switch {
-		case role == ofSuspect:
+		case role == suspectPrefix:
 			group = &columns.suspects
-		case role == ofVictim:
+		case role == victimPrefix:
 			group = &columns.victims
 		case isContact(title):
 			group = &columns.contacts
@@ -104,57 +103,57 @@ func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identif
 		case slices.Contains(personalKinds, kind):
 			group = &columns.persons
 		}
-		*group = append(*group, at)
+		*group = append(*group, col)
 	}
 	return columns
 }
 
-// unlistedColumns returns the columns with identifiers that must not be listed, such as the phone
-// of an officer. If the titles do not show which columns these are, it returns an error that asks
-// the user to name the columns to be listed.
+// unlistedColumns returns the identifier columns that must not be imported, such as an officer's
+// phone. If the titles are ambiguous, it returns an error that asks the user to map the columns
+// explicitly.
 func (r *RowReader) unlistedColumns(titles []string, o *RowOptions) (unlisted []int, err error) {
 	if !r.isList {
 		return nil, nil
 	}
 	columns := r.groupByRole(titles, o)
-	unclear := []int(nil)
+	ambiguous := []int(nil)
 	switch {
 	case len(columns.suspects) > 0:
-		if unlisted = slices.Concat(columns.contacts, columns.victims); columns.namesVictims {
+		if unlisted = slices.Concat(columns.contacts, columns.victims); columns.mentionsVictims {
 			unlisted = slices.Concat(unlisted, columns.persons, columns.payers)
 		}
 	case len(columns.payers) > 0 && len(columns.payees) > 0:
-		unclear = columns.payers
-	case !columns.namesSuspects && !columns.namesVictims:
-	case columns.namesVictims && len(columns.persons) > 0:
-		unclear = columns.persons
+		ambiguous = columns.payers
+	case !columns.mentionsSuspects && !columns.mentionsVictims:
+	case columns.mentionsVictims && len(columns.persons) > 0:
+		ambiguous = columns.persons
 	case len(columns.otherKinds) > 0:
 		unlisted = slices.Concat(columns.contacts, columns.victims)
 	case len(columns.persons)+len(columns.victims)+len(columns.payers)+len(columns.payees) > 0:
 		unlisted = columns.contacts
 	default:
-		unclear = columns.contacts
+		ambiguous = columns.contacts
 	}
-	if len(unclear) == 0 || slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) }) {
+	if len(ambiguous) == 0 || slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) }) {
 		return unlisted, nil
 	}
-	title := titles[unclear[0]]
+	title := titles[ambiguous[0]]
 	return nil, bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能是受害人或无关人员的信息；请指定要报送的列，例如 --column '%[3]s=%[4]s'",
 		"line %d: header: %q may belong to a victim or to another person who must not be listed; name the columns to be listed, such as --column '%s=%s'", r.headerLine, title, title, o.field(title))
 }
 
-// existingTitles returns the titles that the file really has. For JSON, the parameter titles also
-// has the names of fields that do not occur in the file.
+// existingTitles returns the titles that actually occur in the file. For JSON, titles also includes
+// field names that readKeys added.
 func (r *RowReader) existingTitles(titles []string) []string {
 	if !r.refusesUnknownKeys {
 		return titles
 	}
-	texts, _ := r.lines.firstLines() // the lines have been read before without an error
-	return r.firstKeys(texts)
+	lines, _ := r.lines.peekLines() // these lines were already read without error
+	return r.firstKeys(lines)
 }
 
-// setVictimRole adds the role victim if the identifiers of a list belong to victims. All
-// identifiers of a record get the same role.
+// setVictimRole sets the role to "victim" if the list's identifiers belong to victims. A record has
+// only one role, so mixing victim columns with other identifier columns is an error.
 func (r *RowReader) setVictimRole(titles []string) error {
 	if !r.isList {
 		return nil
@@ -164,7 +163,7 @@ func (r *RowReader) setVictimRole(titles []string) error {
 		if !isIdentifier(c.Field) || !slices.Contains(titlesInFile, titles[r.columnIndexes[i]]) {
 			continue
 		}
-		if role, _ := splitRole(c.Name); role == ofVictim {
+		if role, _ := splitRole(c.Name); role == victimPrefix {
 			victimIndex = i
 		} else {
 			otherTitle = c.Name
@@ -173,19 +172,18 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	if victimIndex < 0 {
 		return nil
 	}
-	name := r.Columns[victimIndex].Name
+	victimTitle := r.Columns[victimIndex].Name
 	if otherTitle != "" {
-		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q has identifiers of victims, and %q has not; import the file once for each of the two columns", name, otherTitle)
+		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q has identifiers of victims, and %q has not; import the file once for each of the two columns", victimTitle, otherTitle)
 	}
 	role := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "role" })
 	if role < 0 {
 		role = len(r.Columns)
-		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: name, Field: "role"}), append(r.columnIndexes, noColumn)
+		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
 	}
-	r.helpers = append(r.helpers, helperColumn{Column: Column{Name: name, Field: helperVictims}, index: r.columnIndexes[victimIndex], targets: []int{role}})
+	r.helpers = append(r.helpers, helperColumn{Column: Column{Name: victimTitle, Field: helperVictims}, index: r.columnIndexes[victimIndex], targets: []int{role}})
 	return nil
 }
 
-// noColumn is the index of a field that has no column. Its value comes from the title of another
-// column.
+// noColumn is the column index of a field whose value is inferred from another column's title.
 const noColumn = -1

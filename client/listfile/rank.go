@@ -6,37 +6,37 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// findOutranked finds the columns that are not used because another column with a better title has
-// the same field.
+// findOutranked returns the columns that lose to another column with the same field and a
+// better-ranked title.
 func (r *RowReader) findOutranked(titles []string, o *RowOptions) (outranked map[int]bool, err error) {
 	if o.Rank == nil {
 		return nil, nil
 	}
 	outranked = map[int]bool{}
 	bestColumns := map[string]int{} // index of the best column for each field
-	for at, title := range titles {
+	for col, title := range titles {
 		field := o.field(title)
-		if slices.Contains(r.columnIndexes, at) || !slices.Contains(o.Fields, field) {
+		if slices.Contains(r.columnIndexes, col) || !slices.Contains(o.Fields, field) {
 			continue
 		}
 		bestIndex, found := bestColumns[field]
 		switch {
-		case r.has(field): // the user has named a column for this field
-			outranked[at] = true
+		case r.hasField(field): // the user mapped a column to this field
+			outranked[col] = true
 		case !found || o.rank(title) < o.rank(titles[bestIndex]):
-			bestColumns[field] = at
+			bestColumns[field] = col
 		}
 	}
-	for at, title := range titles {
+	for col, title := range titles {
 		field := o.field(title)
 		bestIndex, found := bestColumns[field]
-		if !found || at == bestIndex || slices.Contains(r.columnIndexes, at) {
+		if !found || col == bestIndex || slices.Contains(r.columnIndexes, col) {
 			continue
 		}
 		if o.rank(title) == o.rank(titles[bestIndex]) {
 			return nil, r.sameFieldError(titles[bestIndex], title, field)
 		}
-		outranked[at] = true
+		outranked[col] = true
 		r.Outranked = append(r.Outranked, Column{Name: title, Field: field})
 	}
 	return outranked, nil

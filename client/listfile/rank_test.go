@@ -17,7 +17,7 @@ func TestBestRankedColumnIsUsed(t *testing.T) {
 	}
 	for _, header := range []string{"ip,说明,备注,描述", "描述,ip,备注,说明"} {
 		r, err := openTable(header+"\n", RowOptions{Rank: rank})
-		if err != nil || !r.has("note") || len(r.Outranked) != 2 || len(r.Unused) != 0 {
+		if err != nil || !r.hasField("note") || len(r.Outranked) != 2 || len(r.Unused) != 0 {
 			t.Errorf("%s: %+v, %v", header, r, err)
 			continue
 		}

@@ -19,12 +19,12 @@ func (r *RowReader) nextCSV() (Row, error) {
 
 // readRecord returns the next row. The result isListed is false if the row must not be listed.
 func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
-	rec, err := r.nextFilled()
+	rec, err := r.nextNonEmpty()
 	row = newRow(rec.line, rec.text, rec.fault)
 	if err != nil || rec.fault != nil {
 		return row, true, err
 	}
-	if r.lines.rows == nil { // a row of a sheet ends with its last filled cell
+	if r.lines.rows == nil { // workbook rows have no fixed width
 		for len(rec.fields) > r.width && strings.TrimSpace(rec.fields[len(rec.fields)-1]) == "" {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}
@@ -36,26 +36,26 @@ func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
 	if row.setError(cmp.Or(r.sheetError(&rec), r.unitError(rec.fields))); row.fault != nil {
 		return row, true, nil
 	}
-	field := func(at int) string {
-		if at >= len(rec.fields) {
+	cellAt := func(col int) string {
+		if col >= len(rec.fields) {
 			return ""
 		}
-		return r.formatAsShown(&rec, at, trimPointZero(strings.TrimSpace(Value(rec.fields[at]))))
+		return r.formatAsShown(&rec, col, trimPointZero(strings.TrimSpace(Value(rec.fields[col]))))
 	}
-	isListed = r.fillRow(&row, field)
-	r.setRowZone(&row, field)
+	isListed = r.fillRow(&row, cellAt)
+	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {
 		r.convert1904Dates(row.Cells)
 	}
 	return row, isListed, nil
 }
 
-// convert1904Dates replaces day numbers by dates in a workbook that counts days from 1904. Cells
-// whose style shows a date have been replaced already. Without this, a later step would read the
-// other numbers as days from 1900.
+// convert1904Dates converts day numbers to dates in a workbook that uses the 1904 date system.
+// Cells with a date style are already converted. The remaining numbers would otherwise be parsed
+// later as days since 1900.
 func (r *RowReader) convert1904Dates(cells []string) {
 	for i, cell := range cells {
-		if days, err := strconv.ParseFloat(cell, 64); err != nil || days < earlyDay || days >= 100_000 || !timeFields[r.Columns[i].Field] {
+		if days, err := strconv.ParseFloat(cell, 64); err != nil || days < minDateDay || days >= 100_000 || !timeFields[r.Columns[i].Field] {
 			continue
 		}
 		if day, ok := r.lines.rows.book.formatDay(cell, numberStyle{showsDate: true}); ok {
@@ -64,33 +64,32 @@ func (r *RowReader) convert1904Dates(cells []string) {
 	}
 }
 
-// sheetError returns an error for a row of a workbook if a formula has no result, or if it is not
-// clear to which rows or columns the text of a merged cell belongs.
+// sheetError returns an error if a workbook row has an uncalculated formula or an ambiguous merged
+// cell.
 func (r *RowReader) sheetError(rec *record) error {
-	for i, at := range r.columnIndexes {
-		if slices.Contains(rec.unread, at) {
+	for i, col := range r.columnIndexes {
+		if slices.Contains(rec.unread, col) {
 			return bilingual.Errorf("%s：单元格 %s%d 的公式尚无计算结果，请用表格软件打开并重新保存",
-				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet and save it again", FieldName(r.Columns[i].Field), columnName(at), rec.line)
+				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet and save it again", FieldName(r.Columns[i].Field), columnName(col), rec.line)
 		}
-		for _, m := range rec.merged {
+		for _, merged := range rec.merged {
 			switch {
-			case at < m.left || at > m.right:
-			case isAmount(r.Columns[i]) && m.bottom > m.top:
+			case col < merged.left || col > merged.right:
+			case isAmount(r.Columns[i]) && merged.bottom > merged.top:
 				return bilingual.Errorf("%s：单元格 %s 已合并，无法判断各行金额，请取消合并并逐行填写",
-					"%s: the cells %s are merged, and nobody can tell the amount of each row; unmerge them and write each amount", FieldName(r.Columns[i].Field), &m)
-			case at > m.left && slices.Contains(r.columnIndexes, m.left):
+					"%s: the cells %s are merged, and nobody can tell the amount of each row; unmerge them and write each amount", FieldName(r.Columns[i].Field), &merged)
+			case col > merged.left && slices.Contains(r.columnIndexes, merged.left):
 				return bilingual.Errorf("%s：单元格 %s 跨列合并，请取消合并并逐列填写",
-					"%s: the cells %s are merged over several columns; unmerge them and fill each", FieldName(r.Columns[i].Field), &m)
+					"%s: the cells %s are merged over several columns; unmerge them and fill each", FieldName(r.Columns[i].Field), &merged)
 			}
 		}
 	}
 	return nil
 }
 
-// nextFilled returns the next record that has a value. It skips the empty records that spreadsheets write below a
-// table. In a file of payments, an empty record between other records counts as a payment without values, so it is
-// returned, too.
-func (r *RowReader) nextFilled() (record, error) {
+// nextNonEmpty returns the next record, skipping empty records. Payment files are an exception: an
+// empty record between two payments is returned as a payment without values.
+func (r *RowReader) nextNonEmpty() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()
 		for err == nil && rec.fault == nil && hasNoValue(rec.fields) {

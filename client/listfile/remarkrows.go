@@ -7,36 +7,32 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// People and programs write sums, remarks, signatures and repeated headers between and below the
-// rows of a table. In a column that accepts any text, such as devices, a remark would be listed as
-// a device. But a device can also have a name such as Note12-88213. So a row is left out only if
-// all its cells read like a sum, a remark, a signature or a title. The expressions that recognise
-// them are in remarks.go.
+// Tables often contain totals, remarks, signatures and repeated headers between or below the data
+// rows. A column that accepts any text, such as device IDs, would import them as identifiers. Yet a
+// real device can be called Note12-88213, so a row is skipped only if the whole row looks like one
+// of these. The patterns are in remarks.go.
 
 // leftOutRemarks is the reason under which [RowReader.LeftOut] counts such rows.
 const leftOutRemarks = "sums, remarks and signatures beside the rows of the table"
 
 // remarkFinder recognises rows that are not data.
 type remarkFinder struct {
-	// isKnownTitle reports whether a column with this title can be used.
+	// isKnownTitle reports whether the reader recognises a column title.
 	isKnownTitle func(title string) bool
-	// isIdentifierTitle reports whether a title belongs to a column with identifiers in this file.
-	// If it does, a cell such as 手机号: 13800138000 is an identifier and not a remark.
+	// isIdentifierTitle reports whether a title refers to an identifier column of this file. If so,
+	// a cell such as "phone: 13800138000" is data, not a remark.
 	isIdentifierTitle func(title string) bool
-	// titles are the titles of the table. A row that repeats them begins the next page of a printed
-	// table.
+	// titles is the header row. Printed tables repeat it on each page.
 	titles []string
 	// identifierIndexes are the indexes of the columns that have identifiers or row numbers.
 	identifierIndexes []int
-	// isAfterSumTitles is set after a row that has only titles of sums. The numbers in the next
-	// rows are then sums.
+	// isAfterSumTitles is set after a row of titles such as "total count". The numbers that follow
+	// are totals.
 	isAfterSumTitles bool
-	// otherTableLine is the line at which a table with other columns begins. It is 0 if there is no
-	// such table.
+	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
 }
 
-// rowKind is the kind of a row in a table.
 type rowKind uint8
 
 const (
@@ -59,7 +55,7 @@ func (r *RowReader) nextRow() (record, error) {
 			}
 		}
 		kind := r.remarks.classify(&rec)
-		if isRemark, err := r.unitInRemark(&rec); err != nil {
+		if isRemark, err := r.checkUnitRemark(&rec); err != nil {
 			return rec, err
 		} else if isRemark {
 			kind = remarkRow
@@ -90,30 +86,30 @@ func (f *remarkFinder) classify(rec *record) rowKind {
 		return dataRow
 	}
 	cells := make([]string, len(rec.fields))
-	var filled []string
+	var filledCells []string
 	first := -1
 	for i, field := range rec.fields {
 		if cells[i] = normaliseRemark(field); cells[i] == "" {
 			continue
 		}
-		if filled = append(filled, cells[i]); first < 0 {
+		if filledCells = append(filledCells, cells[i]); first < 0 {
 			first = i
 		}
 	}
 	switch {
-	case len(filled) == 0:
+	case len(filledCells) == 0:
 		return dataRow // an empty row does not end the current table
-	case f.repeatsTitles(cells, len(filled)):
+	case f.repeatsTitles(cells, len(filledCells)):
 		f.otherTableLine, f.isAfterSumTitles = 0, false
 		return titleRow
-	case isSumRow(filled), isRemarkRow(filled, f.isIdentifierTitle), slices.Contains(f.identifierIndexes, first) && signature.MatchString(filled[0]):
+	case isSumRow(filledCells), isRemarkRow(filledCells, f.isIdentifierTitle), slices.Contains(f.identifierIndexes, first) && signature.MatchString(filledCells[0]):
 		return remarkRow
-	case f.isAfterSumTitles && allCells(filled, isNumber):
+	case f.isAfterSumTitles && allCells(filledCells, isNumber):
 		return remarkRow
-	case len(filled) > 1 && allCells(filled, sumTitle.MatchString):
+	case len(filledCells) > 1 && allCells(filledCells, sumTitle.MatchString):
 		f.isAfterSumTitles = true
 		return remarkRow
-	case f.beginsOtherTable(filled):
+	case f.beginsOtherTable(filledCells):
 		f.otherTableLine = rec.line
 	}
 	f.isAfterSumTitles = false
@@ -125,51 +121,52 @@ func (f *remarkFinder) classify(rec *record) rowKind {
 
 // repeatsTitles reports whether a row has the titles of the table in the same columns, perhaps in
 // another language.
-func (f *remarkFinder) repeatsTitles(cells []string, filled int) bool {
+func (f *remarkFinder) repeatsTitles(cells []string, filledCount int) bool {
 	matches := 0
-	for at, cell := range cells {
+	for col, cell := range cells {
 		switch {
 		case cell == "":
-		case at < len(f.titles) && f.titles[at] != "" && sameTitle(cell, f.titles[at]):
+		case col < len(f.titles) && f.titles[col] != "" && sameTitle(cell, f.titles[col]):
 			matches++
 		case !f.isKnownTitle(cell):
 			return false
 		}
 	}
-	return matches*2 > filled
+	return matches*2 > filledCount
 }
 
 // beginsOtherTable reports whether a row is the header of another table: most of its cells are
 // known titles, and the other cells have no digits.
-func (f *remarkFinder) beginsOtherTable(filled []string) bool {
-	if len(filled) == 1 && len(f.titles) > 1 {
+func (f *remarkFinder) beginsOtherTable(filledCells []string) bool {
+	if len(filledCells) == 1 && len(f.titles) > 1 {
 		return false
 	}
-	return countCells(filled, f.isKnownTitle)*2 > len(filled) && allCells(filled, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
+	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
 }
 
-// isClearlyData recognises nearly all data rows quickly. It returns true if a row begins with a
-// value, or with a word that has a value in a later cell. Rows of sums, signatures and titles can
-// look the same, so it returns false for them, and the caller looks closer.
+// isClearlyData is the fast path of classify. It accepts a row that starts with a value, or with a
+// word followed by a value in a later cell. It returns false if that word could start a total, a
+// signature or a header.
 func (f *remarkFinder) isClearlyData(fields []string) bool {
-	for at, field := range fields {
-		first := strings.Trim(field, marksAround)
+	for col, field := range fields {
+		first := strings.Trim(field, quoteCutset)
 		if first == "" {
 			continue
 		}
 		if isValue(first) {
 			return true
 		}
-		if at < len(f.titles) && first == f.titles[at] || strings.HasSuffix(first, ":") || strings.HasSuffix(first, "：") {
+		if col < len(f.titles) && first == f.titles[col] || strings.HasSuffix(first, ":") || strings.HasSuffix(first, "：") {
 			return false
 		}
 		first = normaliseRemark(first)
-		return slices.ContainsFunc(fields[at+1:], isValue) && !sumWord.MatchString(first) && !signature.MatchString(first)
+		return slices.ContainsFunc(fields[col+1:], isValue) && !sumWord.MatchString(first) && !signature.MatchString(first)
 	}
 	return false
 }
 
-// isValue reports whether a text has digits, and no character that occurs only in sentences.
+// isValue reports whether text looks like data: it contains a digit, and no spaces, non-ASCII
+// characters or sentence punctuation.
 func isValue(text string) bool {
 	hasDigits := false
 	for i := range len(text) {
@@ -184,6 +181,6 @@ func isValue(text string) bool {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-func allCells(cells []string, test func(string) bool) bool {
-	return !slices.ContainsFunc(cells, func(cell string) bool { return !test(cell) })
+func allCells(cells []string, match func(string) bool) bool {
+	return !slices.ContainsFunc(cells, func(cell string) bool { return !match(cell) })
 }

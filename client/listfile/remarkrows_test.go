@@ -37,7 +37,7 @@ func TestRemarksBelowTableAreIgnored(t *testing.T) {
 		"a signature below the table":             "设备号,备注\nAbCd-1,x\nAbCd-2,y\n制表人,张三\n日期,2026-12-23\n",
 		"a repeated header":                       "设备号,备注\nAbCd-1,x\n设备号,备注\nAbCd-2,y\n",
 		"a second header in another language":     "设备号,备注\ndevice_id,remark\nAbCd-1,x\nAbCd-2,y\n",
-		"sums with titles of their own":           "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额\n`2,`7.00\n",
+		"totals under a separate header":          "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额\n`2,`7.00\n",
 		"sums with titles beside an empty column": "设备号,amount,备注\nAbCd-1,3,x\nAbCd-2,4,y\n总笔数,总金额,\n2,7.00,\n",
 		"a data row after empty rows":             "设备号,备注\nAbCd-1,x\n,\n\n,\nAbCd-2,y\n",
 	} {

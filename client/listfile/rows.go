@@ -17,15 +17,15 @@ type Format string
 
 // The formats. All are UTF-8 text, with or without a byte order mark.
 const (
-	// FormatValues has one identifier in each line. # begins a comment line.
+	// FormatValues has one identifier per line. Lines starting with # are comments.
 	FormatValues Format = "values"
-	// FormatCSV has a header and fields that are separated by commas (RFC 4180).
+	// FormatCSV is comma-separated values with a header (RFC 4180).
 	FormatCSV Format = "csv"
-	// FormatNDJSON has one flat JSON object in each line.
+	// FormatNDJSON has one flat JSON object per line.
 	FormatNDJSON Format = "ndjson"
-	// FormatIPsum has in each line an identifier, a tab and the number of feeds that name the
-	// identifier. # begins a comment line. The number is not used, because it does not say which
-	// feeds these are.
+	// FormatIPsum is the format of the IPsum feed. Each line has an identifier, a tab and the
+	// number of feeds that report it. Lines starting with # are comments. The number is ignored,
+	// because it does not identify the feeds.
 	FormatIPsum Format = "ipsum"
 	// FormatUN is the consolidated list of the UN Security Council in XML.
 	FormatUN Format = "un-xml"
@@ -33,8 +33,8 @@ const (
 	FormatOFAC Format = "ofac-sdn"
 )
 
-// Source returns the authority that publishes its list in this format. It is empty for other
-// formats. The list of an authority names the kind of each identifier.
+// Source returns the name of the sanctions list that is published in this format, or "" for a
+// general format. Sanctions lists specify the kind of each identifier.
 func (f Format) Source() string {
 	switch f {
 	case FormatUN:
@@ -63,52 +63,51 @@ type Column struct {
 
 // ParseColumn reads a column that a user has written as NAME=FIELD.
 func ParseColumn(text string) (Column, error) {
-	at := strings.LastIndexByte(text, '=')
-	if at < 1 || at == len(text)-1 {
+	i := strings.LastIndexByte(text, '=')
+	if i < 1 || i == len(text)-1 {
 		return Column{}, bilingual.Errorf("列对应关系 %q 有误，请按 列名=字段 填写，例如 ip_address=ip", "column: %q is not NAME=FIELD; write for example ip_address=ip", text)
 	}
-	return Column{Name: text[:at], Field: text[at+1:]}, nil
+	return Column{Name: text[:i], Field: text[i+1:]}, nil
 }
 
-// Row is one record of an input file. Its cells have the order of [RowReader.Columns]. A cell is
+// Row is one record of an input file. Its cells are in the order of [RowReader.Columns]. A cell is
 // empty if the record lacks the column.
 type Row struct {
 	Line  int    // line at which the record begins
 	Text  string // the record as it is in the file
 	Cells []string
-	Fault string // the reason why there are no cells; see also Err
+	Fault string // error message if the record is invalid; see Err
 
-	fault error          // Fault as an error that also has a Chinese text
-	zone  *time.Location // zone of the row's times, if the table names one
+	fault error          // Fault as a bilingual error
+	zone  *time.Location // time zone declared by the table, if any
 }
 
-// RowReader reads the records of a file one after the other. It must be used by one goroutine only.
+// RowReader reads the records of a file in order. It is not safe for concurrent use.
 type RowReader struct {
 	Columns []Column
-	// Unused has the titles of the columns in a CSV file that have no field.
+	// Unused holds the titles of the columns that map to no field.
 	Unused []string
-	// Outranked are columns that are not used, because a column with a better title has the same
-	// field.
+	// Outranked holds the columns that lost to another column with the same field; see
+	// RowOptions.Rank.
 	Outranked []Column
-	// UnknownStates has the unknown words in columns such as 状态, which decide whether a row is
-	// listed. Rows with these words are listed.
+	// UnknownStates holds unrecognised values found in status columns. Rows with these values are
+	// still imported.
 	UnknownStates []string
-	// OtherSheets has the names of the sheets that have cells and are not read. See
-	// RowOptions.Sheet.
+	// OtherSheets holds the names of non-empty sheets that are not read. See RowOptions.Sheet.
 	OtherSheets []string
 
 	format        Format
 	lines         *lineReader
 	columnIndexes []int // CSV: index of each column in a record
 	width         int   // CSV: number of fields in the header
-	namedCount    int   // number of columns that the user has named; they come first
+	mappedCount   int   // Columns[:mappedCount] were mapped by the user
 	helpers       []helperColumn
 	keyIndexes    map[string]int    // NDJSON: index of each key among the titles
-	options       *RowOptions       // NDJSON: the options of the reader
-	lateKeys      map[string]string // NDJSON: fields of keys that the first lines lack
-	isList        bool              // the rows are for an import of a list
+	options       *RowOptions       // NDJSON only
+	lateKeys      map[string]string // NDJSON: cache for lateField
+	isList        bool              // the rows are being imported as a blacklist
 	headerLine    int               // CSV: line of the header
-	isDetected    bool              // the reader has recognised the format itself
+	isDetected    bool              // the format was detected, not specified
 	firstRows     []rowOrError      // rows that Ahead has read
 	dateOrder     string            // dayFirst or monthFirst; empty if not known
 	cells         cellReader
@@ -117,7 +116,7 @@ type RowReader struct {
 	isPayments    bool // the rows are payments
 	currency      tableCurrency
 	tableZone     tableZone
-	amounts       struct { // of the rows so far
+	amounts       struct { // statistics for RowsWithoutAmount
 		hasAny  bool
 		missing int
 	}
@@ -126,15 +125,15 @@ type RowReader struct {
 	sheetIndex         int            // the sheet that is read now; 0 is the first sheet
 	emptyLines         []int          // lines of the empty records that are returned next
 	recordAfterEmpty   *record        // the record after the empty records
-	refusesUnknownKeys bool           // NDJSON: a key that is no column is an error
-	countsOnce         bool           // see Once
+	refusesUnknownKeys bool           // NDJSON: an unknown key is an error
+	ignoresDuplicates  bool           // see Once
 	identity           string         // see RowOptions.Identity
 	kind               risk.Kind      // kind of identifiers in a list without columns; may be 0
-	parties            partyReader    // reads a published list, in place of lines
-	queuedRows         []Row          // further rows of the current record of a published list
-	onlyKind           risk.Kind      // published list: only this kind is read; 0 for all kinds
+	parties            partyReader    // replaces lines for a sanctions list
+	queuedRows         []Row          // remaining rows of the current party
+	onlyKind           risk.Kind      // see RowOptions.Only
 	leftOut            map[string]int // number of records that were left out, by reason
-	madeAt             string         // time at which the source made the file; may be empty
+	createdAt          string         // see Made
 }
 
 // RowOptions describes the records of a file.
@@ -145,37 +144,35 @@ type RowOptions struct {
 	Columns []Column
 	// Fields are the names of the fields to which a column can be mapped.
 	Fields []string
-	// Titles maps further titles to fields, for these files only. The titles have the form that
-	// [PlainTitle] returns.
+	// Titles maps additional titles to fields. The keys must be normalised with [PlainTitle].
 	Titles map[string]string
-	// Rank returns the rank of a title. If several columns have the same field, the column whose
-	// title has the lowest rank is used. If two columns have this rank, the file is refused.
-	// Without Rank, the first column is used. Rank is set for files in which the wrong column would
-	// do harm.
+	// Rank chooses between columns that map to the same field. The title with the lowest rank wins,
+	// and a tie is an error. If Rank is nil, the first column wins. Set it where picking the wrong
+	// column would do harm.
 	Rank func(title string) int
-	// Identity is the name of the field that the identifiers have in files without columns, such as phone.
+	// Identity is the field of the identifiers in a file without columns, such as "phone".
 	Identity string
 	// Kind is the kind of the identifiers in files without columns. It is needed only if Identity
 	// is not the name of a kind.
 	Kind risk.Kind
-	// Repeat allows several columns with the same field. It is set for files of payments, and only for them.
+	// Repeat allows several columns with the same field. It also marks the file as containing
+	// payments.
 	Repeat bool
-	// Only is the kind of the identifiers that are read from a published list; 0 means all kinds.
+	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
 	Only risk.Kind
-	// Guess lets the reader recognise by the content of the file whether its format is CSV or NDJSON.
+	// Guess enables detection of CSV and NDJSON from the file's content.
 	Guess    bool
 	required []Field // see WithFields
-	// Zone is the zone for times without a zone. If it is nil, the zone of this machine is used.
-	// See [RowReader.AssumedZone].
+	// Zone is the default time zone. Nil means time.Local. See [RowReader.AssumedZone].
 	Zone *time.Location
-	// RefusesHiddenRows refuses a sheet with hidden rows, because the sender of a filtered table may mean only
-	// the visible rows. It is set if the rows are published or change something.
+	// RefusesHiddenRows rejects a sheet with hidden rows, because the sender of a filtered table
+	// may mean only the visible rows. Set it for commands that publish or change data.
 	RefusesHiddenRows bool
 	// Sheet is the name of the sheet to read from a workbook, or [AllSheets]. If it is empty, the
 	// first sheet with a table is read.
 	Sheet string
 
-	book *workbook // an open workbook, in place of the file
+	book *workbook // an open workbook, instead of the file
 }
 
 // NewRowReader returns a reader for a file. It reads the beginning of the file, including the
@@ -188,7 +185,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	}
 	if o.Format.Source() == "" {
 		var err error
-		if r.lines, err = newLineReader(in, &o, r.knownTitles(&o)); err != nil {
+		if r.lines, err = newLineReader(in, &o, r.titleMatcher(&o)); err != nil {
 			return nil, err
 		}
 		if r.OtherSheets = r.lines.otherSheets; o.Sheet != "" && r.lines.sheet == "" {
@@ -217,13 +214,13 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.parties, r.Columns, r.countsOnce, r.madeAt = reader, partyColumns, true, reader.made
+		r.parties, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.made
 	case FormatOFAC:
 		sdn, err := newSDNReader(in)
 		if err != nil {
 			return nil, err
 		}
-		r.parties, r.Columns, r.countsOnce = sdn, partyColumns, true
+		r.parties, r.Columns, r.ignoresDuplicates = sdn, partyColumns, true
 	case FormatCSV, FormatNDJSON:
 		if err := r.readTitles(&o); err != nil {
 			return nil, err
@@ -238,7 +235,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.refuseHiddenRows(&o); err != nil {
 		return nil, err
 	}
-	r.countsOnce = r.countsOnce || !r.refusesUnknownKeys && (r.has("listed") || r.has("delisted"))
+	r.ignoresDuplicates = r.ignoresDuplicates || !r.refusesUnknownKeys && (r.hasField("listed") || r.hasField("delisted"))
 	if o.Sheet == AllSheets && r.lines != nil && r.lines.sheet != AllSheets {
 		err := r.openOtherSheets(o)
 		return r, err
@@ -246,7 +243,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return r, nil
 }
 
-// LineOf returns the line at which the reader has failed to read a row.
+// LineOf returns the line number to report after Next returns row with an error.
 func (r *RowReader) LineOf(row Row) int {
 	if r.lines == nil {
 		return row.Line
@@ -254,40 +251,37 @@ func (r *RowReader) LineOf(row Row) int {
 	return r.lines.number + 1
 }
 
-// Once reports whether only the first of several records about one identifier counts. That is so
-// for published lists, and for files with the dates of listings, because they may repeat a record.
-func (r *RowReader) Once() bool { return r.countsOnce }
+// Once reports whether duplicate records for an identifier should be ignored. This applies to
+// sanctions lists and to files with listing or delisting dates, which may repeat a record.
+func (r *RowReader) Once() bool { return r.ignoresDuplicates }
 
-// Made returns the time at which the source made the file. It is empty if the file does not contain
-// this time.
-func (r *RowReader) Made() string { return r.madeAt }
+// Made returns the file's creation time as stated in the file, or "".
+func (r *RowReader) Made() string { return r.createdAt }
 
-// Delists reports whether the file has a column with the dates on which the source ended its
-// listings.
-func (r *RowReader) Delists() bool { return r.has("delisted") }
+// Delists reports whether the file has a column of delisting dates.
+func (r *RowReader) Delists() bool { return r.hasField("delisted") }
 
-func (r *RowReader) has(field string) bool {
+func (r *RowReader) hasField(field string) bool {
 	return slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Field == field })
 }
 
-// Kinds returns the kinds of identifiers in the columns. The parameter value is the kind of the
-// identifiers in a column that is called value. For NDJSON without named columns, Kinds returns
-// only this kind, because each record names its own kinds.
-func (r *RowReader) Kinds(value risk.Kind) (kinds []risk.Kind) {
+// Kinds returns the identifier kinds of the columns. A column named "value" has the kind valueKind.
+// For NDJSON without mapped columns, only valueKind is returned, because the kinds vary from record
+// to record.
+func (r *RowReader) Kinds(valueKind risk.Kind) (kinds []risk.Kind) {
 	for _, c := range r.Columns {
 		if kind, err := risk.ParseKind(c.Field); err == nil && r.onlyKind != 0 && kind != r.onlyKind {
 			continue
 		} else if err == nil && !r.refusesUnknownKeys {
 			kinds = append(kinds, kind)
-		} else if c.Field == "value" && value != 0 {
-			kinds = append(kinds, value)
+		} else if c.Field == "value" && valueKind != 0 {
+			kinds = append(kinds, valueKind)
 		}
 	}
 	return kinds
 }
 
-// The limits for the first rows, which the reader examines before it returns any row: their number,
-// and the length of their text.
+// Limits on the number of rows and bytes that Ahead reads.
 const (
 	aheadRows  = 1000
 	aheadBytes = 4 << 20
@@ -297,9 +291,9 @@ const (
 // be called before the first call of Next, and returns the same rows each time.
 func (r *RowReader) Ahead() (rows []Row) {
 	if len(r.firstRows) > 0 {
-		for _, readAhead := range r.firstRows {
-			if readAhead.err == nil {
-				rows = append(rows, readAhead.row)
+		for _, buffered := range r.firstRows {
+			if buffered.err == nil {
+				rows = append(rows, buffered.row)
 			}
 		}
 		return rows
@@ -321,7 +315,7 @@ func (r *RowReader) Ahead() (rows []Row) {
 	return rows
 }
 
-// rowOrError is a row that Ahead has read, or the error in place of a row.
+// rowOrError is a buffered result of RowReader.next.
 type rowOrError struct {
 	row Row
 	err error
@@ -386,8 +380,8 @@ func (r *RowReader) next() (Row, error) {
 	}
 }
 
-// trimPointZero removes the .0 after an identifier. Programs write it if they take the identifier
-// for a quantity: 13800138000.0. In a short number, .0 may be part of the identifier.
+// trimPointZero removes the .0 that appears when a program treats an identifier as a float:
+// 13800138000.0. Short numbers are left alone, since .0 may be part of the identifier.
 func trimPointZero(cell string) string {
 	number, found := strings.CutSuffix(cell, ".0")
 	if !found || len(number) < 8 || strings.Trim(number, "0123456789") != "" {

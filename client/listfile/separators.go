@@ -5,17 +5,16 @@ import (
 	"strings"
 )
 
-// Table has the separator and the header of a text with columns.
+// Table describes the layout of delimited text.
 type Table struct {
 	Separator byte
 	Header    int // index of the header among the lines that were searched
 }
 
-// separators are the characters that separate columns in files from spreadsheets. The most frequent
-// separator comes first.
+// separators are the supported column separators, most common first.
 const separators = ",;\t|"
 
-// Cells splits a line into its cells. If the line is no valid record, it is returned as one cell.
+// Cells splits a line into cells. A line that is not valid CSV is returned as one cell.
 func Cells(line string, separator byte) []string {
 	if strings.IndexByte(line, '"') < 0 {
 		return strings.Split(line, string(separator))

@@ -5,19 +5,19 @@ import (
 	"strconv"
 )
 
-// sharedTexts are the texts of a workbook that its cells refer to by number. They are kept in large
-// blocks, with the length before each text. As separate strings, the millions of texts in a large
-// workbook would need several times the memory.
+// sharedTexts is a workbook's shared string table, which cells refer to by index. The strings are
+// packed into large blocks, each with a length prefix. Millions of separate Go strings would need
+// several times the memory.
 type sharedTexts struct {
-	part   string // name of the workbook's part with the texts; may be empty
+	part   string // path in the ZIP archive; may be empty
 	isRead bool
 	blocks [][]byte
-	starts []uint32 // for each text, its block number and its offset in the block
+	starts []uint32 // block number << blockBits | offset, for each string
 }
 
 const (
 	blockBits = 20
-	// maxTexts is the largest number of shared texts. It is enough for a sheet of 1,048,576 rows
+	// maxTexts is the maximum number of shared texts. It is enough for a sheet of 1,048,576 rows
 	// with 12 different texts in each row.
 	maxTexts = 12 << 20
 )
@@ -43,12 +43,12 @@ func (s *sharedTexts) add(text string) error {
 	return nil
 }
 
-// text returns the shared text with the given number.
-func (b *workbook) text(number string) (string, error) {
+// text returns the shared string at the given decimal index.
+func (b *workbook) text(index string) (string, error) {
 	if err := b.readTexts(); err != nil {
 		return "", err
 	}
-	n, err := strconv.Atoi(number)
+	n, err := strconv.Atoi(index)
 	if err != nil || n < 0 || n >= len(b.texts.starts) {
 		return "", errBook
 	}
@@ -58,7 +58,7 @@ func (b *workbook) text(number string) (string, error) {
 	return string(block[size : size+int(length)]), nil
 }
 
-// readTexts reads all shared texts once, because a sheet can refer to any of them.
+// readTexts loads the whole table on first use, because a sheet can refer to any entry.
 func (b *workbook) readTexts() error {
 	if b.texts.isRead {
 		return nil
@@ -67,7 +67,7 @@ func (b *workbook) readTexts() error {
 	if b.parts[b.texts.part] == nil {
 		return nil
 	}
-	return b.eachElement(b.texts.part, maxSheetBytes, func(m *markup, e element) error {
+	return b.eachElement(b.texts.part, maxSheetBytes, func(m *xmlReader, e element) error {
 		if e.name != "si" {
 			return nil
 		}

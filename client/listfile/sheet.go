@@ -16,11 +16,10 @@ const (
 	maxSheetRows = 1 << 20 // the limits of spreadsheets
 	maxColumns   = 1 << 14
 
-	// fewColumns is the number of columns that are read in each row, even without a title. A column
-	// further to the right is read only if its title is used.
-	fewColumns = 256
-	// maxBlankRows is the largest number of empty rows between two payments that still count as
-	// payments without values.
+	// minColumnsRead is the number of columns that are always read. Columns beyond it are read only
+	// up to the last column in use.
+	minColumnsRead = 256
+	// maxBlankRows is the longest run of empty rows that is returned. Longer gaps are skipped.
 	maxBlankRows = 1000
 )
 
@@ -28,15 +27,15 @@ const (
 // line is the number of its row.
 type sheetRows struct {
 	book       *workbook
-	markup     *markup
+	xml        *xmlReader
 	hasEnded   bool          // the end of the rows was read
 	hidden     []int         // numbers of the hidden rows
 	merged     []mergedRange // merged ranges that begin below the current row
 	openMerged []mergedRange // merged ranges that include the current row
 	row        int           // number of the row that was read last
 	width      int           // number of columns that are read
-	widest     int           // number of cells in the widest row so far
-	nextLine   *line         // next filled row, while empty rows before it are returned
+	maxCells   int           // number of cells in the widest row so far
+	nextLine   *line         // buffered while the empty rows above it are returned
 }
 
 func (b *workbook) rows(s *sheet) (*sheetRows, error) {
@@ -48,55 +47,55 @@ func (b *workbook) rows(s *sheet) (*sheetRows, error) {
 	if err != nil {
 		return nil, bookError(err)
 	}
-	return &sheetRows{book: b, markup: newMarkup(in), merged: ranges, hidden: hidden, width: maxColumns}, nil
+	return &sheetRows{book: b, xml: newXMLReader(in), merged: ranges, hidden: hidden, width: maxColumns}, nil
 }
 
 // firstTexts returns the first rows of a sheet as text. The text of a merged range appears only in
 // the first row of the range.
-func (b *workbook) firstTexts(s *sheet) (texts []string, err error) {
+func (b *workbook) firstTexts(s *sheet) (lines []string, err error) {
 	in, err := b.open(s.part, maxSheetBytes)
 	if err != nil {
 		return nil, bookError(err)
 	}
 	defer in.Close()
-	rows := &sheetRows{book: b, markup: newMarkup(in), width: maxColumns}
-	for len(texts) < headerSearchLines {
-		l, err := rows.filledRow()
+	rows := &sheetRows{book: b, xml: newXMLReader(in), width: maxColumns}
+	for len(lines) < headerSearchLines {
+		l, err := rows.nextNonEmpty()
 		if isEnd(err) {
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
-		texts = append(texts, l.text)
+		lines = append(lines, l.text)
 	}
-	return texts, nil
+	return lines, nil
 }
 
 // next returns the next row, and io.EOF after the last row with a cell. Rows that the file omits
 // are returned as empty lines.
 func (s *sheetRows) next() (line, error) {
 	if s.nextLine == nil {
-		before := s.row
-		l, err := s.filledRow()
+		prevRow := s.row
+		l, err := s.nextNonEmpty()
 		if err != nil {
 			return line{}, err
 		}
-		if l.number-before > maxBlankRows {
+		if l.number-prevRow > maxBlankRows {
 			return l, nil
 		}
-		s.nextLine, s.row = &l, before
+		s.nextLine, s.row = &l, prevRow
 	}
 	if s.row++; s.row < s.nextLine.number {
-		return line{number: s.row, cells: make([]string, min(2, s.widest))}, nil
+		return line{number: s.row, cells: make([]string, min(2, s.maxCells))}, nil
 	}
 	l := *s.nextLine
 	s.nextLine = nil
 	return l, nil
 }
 
-// filledRow returns the next row with a text.
-func (s *sheetRows) filledRow() (line, error) {
+// nextNonEmpty returns the next row that has content.
+func (s *sheetRows) nextNonEmpty() (line, error) {
 	for {
 		found, err := s.nextRow()
 		if err != nil {
@@ -110,18 +109,18 @@ func (s *sheetRows) filledRow() (line, error) {
 			return line{}, bookError(err)
 		}
 		if s.copyMerged(&l); len(l.cells) > 0 || l.fault != nil {
-			s.widest = max(s.widest, len(l.cells))
-			l.text = asText(l.cells, ',')
+			s.maxCells = max(s.maxCells, len(l.cells))
+			l.text = formatCSVLine(l.cells, ',')
 			return l, nil
 		}
 	}
 }
 
-// nextRow goes to the next row, and reports whether there is one.
+// nextRow advances to the next row and reports whether there is one.
 func (s *sheetRows) nextRow() (bool, error) {
 	for !s.hasEnded {
-		t, err := s.markup.token()
-		if err != nil { // io.EOF, too, because the end tag of the rows is missing
+		t, err := s.xml.token()
+		if err != nil { // even io.EOF is an error: </sheetData> is missing
 			return false, err
 		}
 		switch t := t.(type) {
@@ -144,11 +143,11 @@ func (s *sheetRows) nextRow() (bool, error) {
 	return false, nil
 }
 
-// readCells reads the cells of a row up to the last cell with a text.
+// readCells reads the cells of a row, up to the last non-empty cell.
 func (s *sheetRows) readCells(l *line) error {
 	column, size := -1, 0
 	for {
-		t, err := s.markup.token()
+		t, err := s.xml.token()
 		if err != nil {
 			return err
 		}
@@ -161,8 +160,8 @@ func (s *sheetRows) readCells(l *line) error {
 		}
 		e := element{start.Name.Local, start.Attr}
 		column++
-		if at, row := parseCellName(e.attribute("r")); row > 0 {
-			column = at
+		if cellColumn, row := parseCellName(e.attribute("r")); row > 0 {
+			column = cellColumn
 		}
 		text, err := s.cell(e, column < s.width && l.fault == nil)
 		if errors.Is(err, errNoResult) {
@@ -171,7 +170,7 @@ func (s *sheetRows) readCells(l *line) error {
 		if err != nil {
 			return err
 		}
-		if text = strings.TrimSpace(oneLineCell.Replace(text)); text == "" || column >= s.width {
+		if text = strings.TrimSpace(newlinesToSpaces.Replace(text)); text == "" || column >= s.width {
 			continue
 		}
 		if size += len(text); size > maxLineBytes {
@@ -182,28 +181,28 @@ func (s *sheetRows) readCells(l *line) error {
 			l.cells = append(l.cells, "")
 		}
 		l.cells[column] = text
-		if money := s.book.moneyStyle(e); money != (amountStyle{}) {
-			money.column = column
-			l.amountStyles = append(l.amountStyles, money)
+		if style := s.book.cellAmountStyle(e); style != (amountStyle{}) {
+			style.column = column
+			l.amountStyles = append(l.amountStyles, style)
 		}
 	}
 }
 
-var oneLineCell = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ")
+var newlinesToSpaces = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ")
 
 // cell returns the text of a cell as a spreadsheet shows it. It is empty if isWanted is false.
 func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 	kind, style := c.attribute("t"), c.attribute("s")
 	hasFormula := false
 	for {
-		t, err := s.markup.token()
+		t, err := s.xml.token()
 		if err != nil {
 			return "", err
 		}
 		switch t := t.(type) {
 		case xml.StartElement:
 			if name := t.Name.Local; name == "v" || name == "is" {
-				if text, err = s.markup.text(name); err != nil {
+				if text, err = s.xml.text(name); err != nil {
 					return "", err
 				}
 			} else {
@@ -256,7 +255,7 @@ func (s *sheetRows) copyMerged(l *line) {
 			s.openMerged = append(s.openMerged, m)
 		}
 	}
-	if len(s.openMerged) == 0 || len(l.cells) == 0 { // a row without a text of its own stays empty
+	if len(s.openMerged) == 0 || len(l.cells) == 0 { // do not fill an otherwise empty row
 		return
 	}
 	s.openMerged = slices.DeleteFunc(s.openMerged, func(m mergedRange) bool { return m.bottom < l.number })
@@ -269,8 +268,8 @@ func (s *sheetRows) copyMerged(l *line) {
 	}
 }
 
-// asText writes cells as a line of CSV.
-func asText(cells []string, separator byte) string {
+// formatCSVLine formats cells as one line of CSV.
+func formatCSVLine(cells []string, separator byte) string {
 	var text strings.Builder
 	out := csv.NewWriter(&text)
 	out.Comma = rune(separator)

@@ -12,16 +12,16 @@ import (
 // numberStyle describes how a cell style shows numbers.
 type numberStyle struct {
 	showsDate, showsTime bool
-	zeros                int // smallest number of digits; shorter numbers get zeros
+	minDigits            int // pad with leading zeros to this many digits
 	decimals             int
-	money                amountStyle
+	amount               amountStyle
 }
 
 // readStyles reads how each cell style of the workbook shows numbers.
 func (b *workbook) readStyles(part string) error {
-	codes := map[string]string{} // the formats that the workbook itself defines, by their ids
+	codes := map[string]string{} // custom formats by ID
 	isCellStyle := false
-	return b.eachElement(part, maxPartBytes, func(_ *markup, e element) error {
+	return b.eachElement(part, maxPartBytes, func(_ *xmlReader, e element) error {
 		switch e.name {
 		case "numFmt":
 			codes[e.attribute("numFmtId")] = e.attribute("formatCode")
@@ -36,15 +36,15 @@ func (b *workbook) readStyles(part string) error {
 				if !isDefined {
 					code = builtInFormat(id)
 				}
-				b.styles = append(b.styles, styleOf(code))
+				b.styles = append(b.styles, parseNumberStyle(code))
 			}
 		}
 		return nil
 	})
 }
 
-// builtInFormat returns the format for an id that workbooks use without defining it (ECMA-376,
-// 18.8.30). The ids from 27 to 58 are used by Chinese, Japanese and Korean spreadsheets.
+// builtInFormat returns the format for a predefined ID (ECMA-376, 18.8.30). IDs 27 to 58 are used
+// by Chinese, Japanese and Korean spreadsheets.
 func builtInFormat(id string) string {
 	n, _ := strconv.Atoi(id)
 	switch {
@@ -63,34 +63,34 @@ func builtInFormat(id string) string {
 var (
 	// formatWords matches the parts of a format that do not describe the number: quoted and escaped
 	// characters, colours and languages.
-	formatWords = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*[^\]hmsHMS][^\]]*\]|(?i:general|e[+-]0)`)
-	onlyZeros   = regexp.MustCompile(`^0{2,}$`)
-	decimals    = regexp.MustCompile(`0\.(0{2,})([^0]|$)`)
+	formatWords   = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*[^\]hmsHMS][^\]]*\]|(?i:general|e[+-]0)`)
+	onlyZeros     = regexp.MustCompile(`^0{2,}$`)
+	fixedDecimals = regexp.MustCompile(`0\.(0{2,})([^0]|$)`)
 )
 
-func styleOf(code string) (s numberStyle) {
-	s.money = parseAmountStyle(code)
+func parseNumberStyle(code string) (style numberStyle) {
+	style.amount = parseAmountStyle(code)
 	code, _, _ = strings.Cut(formatWords.ReplaceAllString(code, ""), ";")
 	code = strings.ToLower(strings.TrimSpace(code))
-	s.showsTime = strings.ContainsAny(code, "hs")
-	s.showsDate = strings.ContainsAny(code, "yd") || !s.showsTime && strings.Contains(code, "m")
+	style.showsTime = strings.ContainsAny(code, "hs")
+	style.showsDate = strings.ContainsAny(code, "yd") || !style.showsTime && strings.Contains(code, "m")
 	if onlyZeros.MatchString(code) {
-		s.zeros = len(code)
+		style.minDigits = len(code)
 	}
-	if found := decimals.FindStringSubmatch(code); found != nil && !strings.Contains(code, "%") {
-		s.decimals = len(found[1])
+	if match := fixedDecimals.FindStringSubmatch(code); match != nil && !strings.Contains(code, "%") {
+		style.decimals = len(match[1])
 	}
-	return s
+	return style
 }
 
 const (
 	// sheetDigits is the number of digits that a spreadsheet keeps and shows.
-	sheetDigits  = 15
-	firstInexact = 1e15 // a number from here on with an exponent may have lost digits
+	sheetDigits = 15
+	minInexact  = 1e15 // floats this large may have lost digits
 )
 
-// number returns a number as its cell shows it, but with all its digits. It returns a date as
-// 2026-01-31.
+// number formats a numeric cell according to its style, without dropping integer digits. Dates are
+// formatted as 2026-01-31.
 func (b *workbook) number(text, style string) string {
 	var s numberStyle
 	if n, err := strconv.Atoi(style); err == nil && n >= 0 && n < len(b.styles) {
@@ -102,13 +102,13 @@ func (b *workbook) number(text, style string) string {
 		}
 	}
 	if strings.Trim(text, "0123456789") == "" {
-		return strings.Repeat("0", max(0, s.zeros-len(text))) + text
+		return strings.Repeat("0", max(0, s.minDigits-len(text))) + text
 	}
 	value, err := strconv.ParseFloat(text, 64)
 	switch {
 	case err != nil:
 		return text
-	case math.Abs(value) >= firstInexact:
+	case math.Abs(value) >= minInexact:
 		return strconv.FormatFloat(value, 'E', -1, 64)
 	}
 	plain := roundLikeSheet(value)
@@ -120,42 +120,41 @@ func (b *workbook) number(text, style string) string {
 	return plain
 }
 
-// roundLikeSheet writes a number with the digits that a spreadsheet shows: 4.3499999999999996 is
-// 4.35.
+// roundLikeSheet rounds value as a spreadsheet displays it: 4.3499999999999996 becomes 4.35.
 func roundLikeSheet(value float64) string {
 	value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', sheetDigits, 64), 64)
 	return strconv.FormatFloat(value, 'f', -1, 64)
 }
 
 const (
-	lastDay  = 2_958_465 // 9999-12-31
-	earlyDay = 20_000    // 1954; a smaller number in a time format is a duration
-	leapDay  = 60        // 1900-02-29: spreadsheets count it, but it never existed
+	lastDay    = 2_958_465 // 9999-12-31
+	minDateDay = 20_000    // in 1954; smaller values are taken as durations
+	leapDay    = 60        // 1900-02-29: spreadsheets count it, but it never existed
 )
 
-// formatDay returns the date or the time for a number of days since the first day of the workbook.
-func (b *workbook) formatDay(text string, s numberStyle) (string, bool) {
+// formatDay formats a spreadsheet's serial day number as a date, a time or both.
+func (b *workbook) formatDay(text string, style numberStyle) (string, bool) {
 	days, err := strconv.ParseFloat(text, 64)
-	if err != nil || days < 0 || days > lastDay || days >= 1 && days < earlyDay && !s.showsDate {
+	if err != nil || days < 0 || days > lastDay || days >= 1 && days < minDateDay && !style.showsDate {
 		return "", false
 	}
 	day, fraction := math.Modf(days)
 	clock := time.Duration(math.Round(fraction*24*3600*1000)) * time.Millisecond
-	if days < 1 && !s.showsDate {
+	if days < 1 && !style.showsDate {
 		return time.Time{}.Add(clock).Format("15:04:05"), true
 	}
 	if days == 0 { // the result of a formula that refers to an empty cell
 		return "", true
 	}
-	first := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	switch {
 	case b.countsFrom1904:
-		first = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
+		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
 	case day < leapDay:
-		first = first.AddDate(0, 0, 1)
+		epoch = epoch.AddDate(0, 0, 1)
 	}
-	t := first.AddDate(0, 0, int(day)).Add(clock)
-	if clock == 0 && !s.showsTime {
+	t := epoch.AddDate(0, 0, int(day)).Add(clock)
+	if clock == 0 && !style.showsTime {
 		return t.Format(time.DateOnly), true
 	}
 	return t.Format("2006-01-02 15:04:05.999"), true

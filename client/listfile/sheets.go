@@ -10,10 +10,10 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// openSheet opens the sheet with this name. Without a name it opens the first visible sheet that
-// has a table, because a workbook may begin with a page of instructions. If no sheet has a table,
-// it opens the first sheet with cells. If a list is imported from all sheets, white lists are left
-// out.
+// openSheet opens the named sheet. If name is empty, it opens the first visible sheet that contains
+// a table, because a workbook may start with a page of instructions. Failing that, it opens the
+// first non-empty sheet. When a blacklist is imported from all sheets, sheets named as white lists
+// are skipped.
 func openSheet(in io.Reader, name string, isList bool, isKnownTitle func(title string) bool) (*Text, error) {
 	book, err := openWorkbook(in)
 	if err != nil {
@@ -28,21 +28,21 @@ func (b *workbook) openSheet(name string, isList bool, isKnownTitle func(title s
 		name = ""
 	}
 	var chosen *sheet
-	chosenHasTable := false // the chosen sheet has a table
+	chosenHasTable := false
 	others := &otherSheets{}
 	text := &Text{Encoding: textform.UTF8, others: others}
 	for _, s := range b.sheets {
-		texts, err := b.firstTexts(s)
+		lines, err := b.firstTexts(s)
 		isWhiteList := isWhiteListCaption(s.name)
-		isLeftOut := readsAllSheets && isList && isWhiteList
-		isWanted := s.name == name || name == "" && !s.isHidden && !isLeftOut
+		isSkipped := readsAllSheets && isList && isWhiteList
+		isWanted := s.name == name || name == "" && !s.isHidden && !isSkipped
 		if err != nil && isWanted && chosen == nil {
 			return nil, err
 		}
-		if err == nil && len(texts) == 0 {
+		if err == nil && len(lines) == 0 {
 			continue
 		}
-		hasTable := isTableOrList(texts, isKnownTitle)
+		hasTable := isTableOrList(lines, isKnownTitle)
 		if isWanted && (chosen == nil || hasTable && !chosenHasTable) {
 			if chosen != nil {
 				others.names = append(others.names, chosen.name)
@@ -74,11 +74,11 @@ func (b *workbook) openSheet(name string, isList bool, isKnownTitle func(title s
 
 // isTableOrList reports whether the first rows of a sheet are a table or a list of identifiers, and
 // not text such as instructions.
-func isTableOrList(texts []string, isKnownTitle func(string) bool) bool {
-	return isKnownTitle == nil || isTable(texts, isKnownTitle) || allCells(texts, func(text string) bool { return text == "" || isValue(text) })
+func isTableOrList(lines []string, isKnownTitle func(string) bool) bool {
+	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isValue(text) })
 }
 
-// sheetText reads a sheet as lines of CSV, one row at a time. The field remaining is the rest of the current line.
+// sheetText is an io.Reader that converts a sheet to CSV, one row at a time.
 type sheetText struct {
 	rows      *sheetRows
 	remaining string

@@ -10,10 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// parseSingle returns the identifier in a line that has only one identifier. Programs put the
-// identifier in quotes, and spreadsheets add the separators of empty columns; parseSingle removes
-// both. Several columns without titles are an error, because it is not clear which column has the
-// identifier.
+// parseSingle extracts the identifier from a line of a one-column list. It strips quotes and the
+// separators of empty columns. Several non-empty columns are an error, because without a header we
+// cannot tell which is the identifier.
 func parseSingle(text string, kind risk.Kind) (value string, err error) {
 	if !strings.ContainsAny(text, "\""+separators) {
 		return text, nil
@@ -29,30 +28,30 @@ func parseSingle(text string, kind risk.Kind) (value string, err error) {
 	return cells[0], nil
 }
 
-// splitColumns splits a line at the separator that results in the most columns, and leaves out
-// empty columns. The result is empty if the quotes in the line are not around columns.
-func splitColumns(text string) (filled []string) {
-	mostCells := 0
+// splitColumns splits text at the separator that yields the most columns, and returns the non-empty
+// cells. It returns nil if the quoting is not valid CSV.
+func splitColumns(text string) (filledCells []string) {
+	maxCells := 0
 	for _, separator := range separators {
 		reader := csv.NewReader(strings.NewReader(text))
 		reader.Comma = separator
 		cells, err := reader.Read()
-		if err != nil || len(cells) <= mostCells {
+		if err != nil || len(cells) <= maxCells {
 			continue
 		}
-		mostCells, filled = len(cells), nil
+		maxCells, filledCells = len(cells), nil
 		for _, cell := range cells {
 			if cell = strings.TrimSpace(cell); cell != "" {
-				filled = append(filled, cell)
+				filledCells = append(filledCells, cell)
 			}
 		}
 	}
-	return filled
+	return filledCells
 }
 
-// mayContainSeparators reports whether a text without quotes can be one identifier that contains a
-// comma or another separator: a URL, the name of a device, or the name of a party.
-func mayContainSeparators(kind risk.Kind, text, first string) bool {
+// mayContainSeparators reports whether unquoted text could be a single identifier despite its
+// separators. URLs, device names and names of people or companies can contain commas.
+func mayContainSeparators(kind risk.Kind, text, firstCell string) bool {
 	if strings.Contains(text, "\t") {
 		return false
 	}
@@ -60,7 +59,7 @@ func mayContainSeparators(kind risk.Kind, text, first string) bool {
 	case risk.KindURL, risk.KindDevice:
 		return true
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		return strings.HasPrefix(strings.ToLower(norm.NFKC.String(text)), "name/") || !strings.ContainsAny(first, "0123456789")
+		return strings.HasPrefix(strings.ToLower(norm.NFKC.String(text)), "name/") || !strings.ContainsAny(firstCell, "0123456789")
 	}
 	return false
 }

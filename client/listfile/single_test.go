@@ -8,13 +8,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Programs and spreadsheets add quotes and separators around identifiers. These are not part of the
-// identifiers.
 func TestQuotesAndSeparatorsAroundIdentifierAreRemoved(t *testing.T) {
 	const columnsError = "has several columns"
 	for _, c := range []struct {
 		kind       risk.Kind
-		line, want string // the identifier that is read, or the beginning of the error
+		line, want string // want is the identifier or an error prefix
 	}{
 		{risk.KindMerchant, `10429000/TESTC1`, "10429000/TESTC1"},
 		{risk.KindMerchant, `10429000/TESTC1,Shop`, columnsError},

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// Words for the state of a row in a list. Words that can also be the state of a merchant or an
-// account, such as 停用 and closed, are missing: a merchant may have been closed because it was
-// listed.
+// Values of a status column that say whether a row is on the list. Words such as "closed" and 停用
+// are deliberately absent. They may describe the merchant or account, which may have been closed
+// precisely because it is listed.
 var (
 	listedStates = wordSet("1 y yes true t on active current valid enabled listed effective in_force black blacklist blacklisted blocklist grey gray greylist watch watchlist hint " +
 		"add added insert create new update upsert 新增 增加 添加 修改 更新 属实 查实 已查实 核实 已核实 确认 已确认 确认欺诈 " +
@@ -24,21 +24,20 @@ var (
 )
 
 func wordSet(text string) map[string]bool {
-	all := map[string]bool{}
+	set := map[string]bool{}
 	for word := range strings.FieldsSeq(text) {
-		all[word] = true
+		set[word] = true
 	}
-	return all
+	return set
 }
 
-// isStateWord reports whether the title of a column of states can also be the value of a cell in
-// such a column, such as active.
+// isStateWord reports whether text, such as "active", can be a value in a status column.
 func isStateWord(text string) bool {
 	return listedStates[PlainTitle(text)] || unlistedStates[PlainTitle(text)] || accusations[PlainTitle(text)]
 }
 
-// isListedState reports whether a row must be listed, according to its cell in a column of states.
-// It counts the rows that are left out, and records unknown words.
+// isListedState reports whether a row should be imported, given its status cell. It counts skipped
+// rows and records unrecognised values.
 func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
 	word := PlainTitle(normaliseCell(cell))
 	isEnded := unlistedStates[word]
@@ -60,14 +59,14 @@ func (r *RowReader) isListedState(helper *helperColumn, cell string) bool {
 	return true
 }
 
-// isPastDate reports whether a cell is a date in the past. Some lists have a column called deleted
-// that contains the date.
+// isPastDate reports whether a cell is a date in the past. Some lists put the deletion date in a
+// column titled "deleted".
 func (r *RowReader) isPastDate(cell string) bool {
 	span, err := ParseSpan(normaliseCell(cell), r.Zone())
 	return err == nil && span.Last > 0 && span.Last < wallclock.Now().UnixMilli()
 }
 
-// maxUnknownStates is the largest number of words in [RowReader.UnknownStates].
+// maxUnknownStates is the maximum number of words in [RowReader.UnknownStates].
 const maxUnknownStates = 5
 
 func (r *RowReader) recordUnknownState(title, word string) {

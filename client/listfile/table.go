@@ -8,52 +8,52 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// FieldOf returns the field that the title of a column means. The names of fields have small
-// letters and _, while people write titles such as Phone Number or 手机号.
+// FieldOf returns the field for a column title. For example, "Phone Number" and 手机号 both yield
+// "phone".
 func FieldOf(title string) string {
 	name := PlainTitle(title)
 	prefix, rest, found := strings.Cut(name, ".")
-	if field := cmp.Or(titles[name], fieldOfDate(name)); field != "" {
+	if field := cmp.Or(fieldsByTitle[name], eventDateField(name)); field != "" {
 		return field
 	}
-	if field := titles[rest]; found && field != "" {
+	if field := fieldsByTitle[rest]; found && field != "" {
 		return prefix + "." + field
 	}
 	role, rest := splitRoleName(name)
 	if role == "" || rest == "" {
 		return name
 	}
-	field := titles[rest]
+	field := fieldsByTitle[rest]
 	if field == "" {
 		field = rest
 	}
-	mayBeDate := strings.HasPrefix(name, "to_") || strings.HasPrefix(name, "from_") // to_date is no identifier of a payee
-	if _, isKind := kindOf(field); isKind || strings.HasPrefix(role, "pay") && !mayBeDate {
+	mayBeDate := strings.HasPrefix(name, "to_") || strings.HasPrefix(name, "from_") // to_date does not refer to a payee
+	if _, isKind := fieldKind(field); isKind || strings.HasPrefix(role, "pay") && !mayBeDate {
 		return role + field
 	}
 	return name
 }
 
-// PlainTitle returns a title in small letters, with _ between its words, and without the text in
-// brackets after it.
+// PlainTitle normalises a title to lower case with underscores between words. It drops a trailing
+// unit or bracketed note.
 func PlainTitle(title string) string {
 	name := strings.ToLower(strings.TrimSpace(norm.NFKC.String(title)))
-	if at := strings.IndexByte(name, '('); at > 0 { // as in amount (RMB)
-		name = name[:at]
+	if i := strings.IndexByte(name, '('); i > 0 { // as in amount (RMB)
+		name = name[:i]
 	}
-	if at := strings.IndexByte(name, '/'); at > 0 && slices.Contains(titleUnits, name[at+1:]) { // as in 金额/元
-		name = name[:at]
+	if i := strings.IndexByte(name, '/'); i > 0 && slices.Contains(titleUnits, name[i+1:]) { // as in 金额/元
+		name = name[:i]
 	}
 	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' || r == '-' || r == '\u00a0' }), "_")
 	return strings.TrimSuffix(name, ".")
 }
 
-// titleUnits are the units that can stand after a slash in the title of amounts.
+// titleUnits are the units that may follow a slash in an amount title.
 var titleUnits = strings.Fields("元 分 圆 人民币 人民币元 rmb cny yuan fen")
 
-// titles maps the titles that other systems use for columns to the fields of lists and payments.
-var titles = func() map[string]string {
-	all := map[string]string{}
+// fieldsByTitle maps common column titles to fields.
+var fieldsByTitle = func() map[string]string {
+	fields := map[string]string{}
 	for field, names := range map[string]string{
 		"role":           "角色 涉案角色 案件角色 当事人角色 人员角色 人员类型 人员类别",
 		"phone":          "法人手机 法人手机号 联系人手机号 注册手机号 mobile mobile_no mobile_number mobile_phone phone_no phone_number tel telephone cellphone 手机 手机号 手机号码 电话 电话号码 联系电话 联系方式",
@@ -87,14 +87,14 @@ var titles = func() map[string]string {
 		"decision_id":    "decision 决策编号",
 	} {
 		for _, name := range strings.Fields(names) {
-			all[name] = field
+			fields[name] = field
 		}
 	}
-	return all
+	return fields
 }()
 
-// eventTitles maps words for events that end a listing to the field for the date of the event. In a
-// title, a word for the date follows: 移出日期, deleted_at.
+// eventTitles maps events that end a listing to date fields. A full title is an event followed by
+// one of dateWords, as in deleted_at.
 var eventTitles = mapTitles(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",
@@ -102,9 +102,8 @@ var eventTitles = mapTitles(map[string]string{
 
 var dateWords = []string{"日期", "时间", "_on", "_at", "_date", "_time"}
 
-// fieldOfDate returns the field for the date of an event that ends a listing. It is empty if the
-// title names no such event.
-func fieldOfDate(name string) string {
+// eventDateField returns the field for a title such as deleted_at, or "".
+func eventDateField(name string) string {
 	for _, word := range dateWords {
 		if event, found := strings.CutSuffix(name, word); found && eventTitles[event] != "" {
 			return eventTitles[event]
@@ -113,8 +112,8 @@ func fieldOfDate(name string) string {
 	return ""
 }
 
-// paymentTitles are titles that have this meaning only in tables of payments. In a list, for example, the channel is
-// the way in which the report was received.
+// paymentTitles apply only to payment files. In a list, for example, "channel" would mean how the
+// report was received.
 var paymentTitles = mapTitles(map[string]string{
 	"channel":       "支付方式 支付场景",
 	"scene":         "业务方向",
@@ -122,8 +121,8 @@ var paymentTitles = mapTitles(map[string]string{
 	"payer_country": "付款国家 钱包国家 wallet_country",
 })
 
-// Misspelt reports whether two words differ by one slip: a letter is missing, added or replaced, or
-// two neighbouring letters are exchanged.
+// Misspelt reports whether a and b differ by at most one typo: a missing, extra or wrong letter, or
+// two swapped neighbours.
 func Misspelt(a, b string) bool {
 	start := 0
 	for start < min(len(a), len(b)) && a[start] == b[start] {

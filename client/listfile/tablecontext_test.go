@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// saveTable has functions that write a table in the formats in which users save tables.
-var saveTable = map[string]func(t failer, lines [][]string) string{
+// tableEncoders maps each file format to a function that encodes a table in it.
+var tableEncoders = map[string]func(t failer, lines [][]string) string{
 	"CSV":        func(_ failer, lines [][]string) string { return separatedBy(',', lines) },
 	"TSV":        func(_ failer, lines [][]string) string { return separatedBy('\t', lines) },
 	"semicolons": func(_ failer, lines [][]string) string { return separatedBy(';', lines) },
@@ -34,8 +34,8 @@ var saveTable = map[string]func(t failer, lines [][]string) string{
 	},
 }
 
-// separatedBy writes a table with a separator. Each line has four cells, because a spreadsheet
-// writes all lines as long as the longest line.
+// separatedBy encodes a table as delimited text. It pads every line to four cells, as a spreadsheet
+// would.
 func separatedBy(separator rune, lines [][]string) string {
 	var text strings.Builder
 	out := csv.NewWriter(&text)
@@ -69,22 +69,22 @@ func TestTextAroundTableDoesNotChangeRows(t *testing.T) {
 			lines = append(lines, slices.Insert([]string{text}, 0, make([]string, rapid.IntRange(0, 1).Draw(t, "column"))...))
 		}
 		for _, format := range []string{"CSV", "TSV", "semicolons", "XLSX"} {
-			want := readAll(t, strings.NewReader(saveTable["CSV"](nil, table)), deviceOptions)
-			if got := readAll(t, strings.NewReader(saveTable[format](t, lines)), deviceOptions); !slices.Equal(got, want) {
-				t.Fatalf("%s: %q, want %q", format, got, want)
+			want := readAll(t, strings.NewReader(tableEncoders["CSV"](nil, table)), deviceOptions)
+			if got := readAll(t, strings.NewReader(tableEncoders[format](t, lines)), deviceOptions); !slices.Equal(got, want) {
+				t.Fatalf("%s: got %q, want %q", format, got, want)
 			}
 		}
 	})
 }
 
-// FuzzWorkbook checks that the reader comes to the end of any workbook, that the row numbers rise,
-// and that each row has either a fault or a cell for each column.
+// FuzzWorkbook checks that reading terminates, that row numbers increase, and that each row has
+// either an error or one cell per column.
 func FuzzWorkbook(f *testing.F) {
 	f.Add(`<row r="1">`+textCellXML("A1", "ip")+textCellXML("B1", "note")+`</row><row r="3">`+textCellXML("A3", "192.0.2.1")+`<c r="B3" s="1"><v>46387.5</v></c></row>`, `<mergeCells><mergeCell ref="B3:B4"/></mergeCells>`, `<numFmt numFmtId="164" formatCode="yyyy\-m;@"/><cellXfs><xf/><xf numFmtId="164"/></cellXfs>`)
 	f.Add(`<row><c t="s"><v>0</v></c></row><row r="1048576"><c r="XFD1048576" t="b"><v>1</v></c></row>`, `<mergeCell ref="A1:XFD1048576"/>`, `<cellXfs><xf numFmtId="9999999999"/></cellXfs>`)
 	f.Add(`<row r="0"><c r="A0"><f/></c><c r="ZZZ1"><v>1E999</v></c></row>`, `</x>`, `<numFmt formatCode="&quot;"/>`)
 	f.Fuzz(func(t *testing.T, rows, afterRows, styles string) {
-		if len(rows) > 1<<16 || strings.Contains(rows+afterRows+styles, huge) {
+		if len(rows) > 1<<16 || strings.Contains(rows+afterRows+styles, hugePlaceholder) {
 			return
 		}
 		packed := sheetXML{rows: rows, afterRows: afterRows, styles: styles, texts: "<si><t>ip</t></si>"}.pack(t)

@@ -10,45 +10,46 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// A table may name the unit of its amounts above the header, in a column beside the amounts or in a
-// remark. The reader adds the unit to the title of the amounts, as in 金额(元), because all commands
-// look for the unit there. A unit that the title already has takes precedence.
+// A table may declare the unit of its amounts, usually yuan or fen (cents), above the header, in a
+// separate column or in a remark. The reader appends that unit to the amount column's title, as in
+// 金额(元), because that is where all commands look for it. A unit already in the title takes
+// precedence.
 
 const (
 	yuanUnit = "元"
 	fenUnit  = "分"
 
-	unitWords  = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
-	wordForAll = `(?:均|都|皆|一律|全部)?`
+	unitWords   = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
+	optionalAll = `(?:均|都|皆|一律|全部)?`
 )
 
 var (
-	// unitSentence finds a unit in a sentence: 单位：元, 金额以分计. The word 单位 can also mean an
-	// organisation, so a known unit must follow.
-	unitSentence = regexp.MustCompile(`(?:单位` + wordForAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
-		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + wordForAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
+	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元. 单位 also means
+	// "organisation", so a known unit must follow.
+	unitSentence = regexp.MustCompile(`(?:单位` + optionalAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
+		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
 	// unitCell matches a cell that has only a unit.
 	unitCell   = regexp.MustCompile(`^\(?(?:人民币)?[ (]*` + unitWords + `\)*$`)
 	unitTitles = regexp.MustCompile(`^(?:(?:金额|计量|计价|货币|币种|amount_|currency_)?(?:单位|units?))$`)
 )
 
-// ErrContradictingUnits says that a table names several units of amounts, or that it names a unit only after
-// amounts were read in another unit.
+// ErrContradictingUnits is returned if a table declares several amount units, or declares a unit
+// after amounts were already read in another.
 var ErrContradictingUnits = bilingual.Errorf("金额：表中注明了多种单位", "amount: the table names several units")
 
-// amountUnit is the unit of the amounts, as far as it is known.
+// amountUnit is the state of unit detection.
 type amountUnit struct {
-	isMissing bool   // a column of amounts has no unit in its title
+	isMissing bool   // an amount column has no unit in its title
 	word      string // yuanUnit, fenUnit or a foreign currency; empty if unknown
-	column    int    // index of the column with the unit of each row; -1 if none
-	// defaultUnit is the unit in which the caller reads amounts without a unit: yuan, fen, or empty
-	// if the caller has not set it.
+	column    int    // index of the unit column, or -1
+	// defaultUnit is "yuan", "fen" or ""; see SetDefaultUnit.
 	defaultUnit string
 }
 
-// SetDefaultUnit sets the unit in which the caller reads amounts if the table names no unit: yuan or fen. A remark
-// between the rows may name a unit for the first time after amounts were read. The reader then returns an error only
-// if exactly one of these two units is fen. If SetDefaultUnit was not called, each such remark is an error.
+// SetDefaultUnit tells the reader which unit, "yuan" or "fen", the caller assumes if the table
+// declares none. This matters when a remark declares a unit after amounts were already read. The
+// remark is accepted if it agrees with the default on whether amounts are in fen. Without a
+// default, such a remark is always an error.
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {
@@ -63,52 +64,52 @@ func normaliseUnit(word string) string {
 
 var separatorsToSpaces = strings.NewReplacer(",", " ", ";", " ", "\t", " ", "|", " ", `"`, " ")
 
-// unitIn returns the unit that a line names, or an empty text. If a line names CNY and fen, the
-// unit is fen.
-func unitIn(text string) (unit string) {
-	for _, found := range unitSentence.FindAllStringSubmatch(separatorsToSpaces.Replace(strings.ToLower(norm.NFKC.String(text))), -1) {
-		if word := normaliseUnit(found[1] + found[2] + found[3]); unit == "" || word == fenUnit {
+// parseUnit returns the unit that a line declares, or "". If the line mentions both CNY and fen,
+// the unit is fen.
+func parseUnit(text string) (unit string) {
+	for _, match := range unitSentence.FindAllStringSubmatch(separatorsToSpaces.Replace(strings.ToLower(norm.NFKC.String(text))), -1) {
+		if word := normaliseUnit(match[1] + match[2] + match[3]); unit == "" || word == fenUnit {
 			unit = word
 		}
 	}
 	return unit
 }
 
-// namesUnit reports whether the title of a column of amounts has a unit.
-func namesUnit(title string) bool {
+// titleHasUnit reports whether an amount column's title includes a unit.
+func titleHasUnit(title string) bool {
 	title = strings.ToLower(norm.NFKC.String(title))
 	return inYuan(title) || slices.ContainsFunc([]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"}, func(word string) bool { return strings.Contains(title, word) })
 }
 
-// findUnit searches for the unit of the amounts in the lines around the header and in a column of
-// units, if the title does not name it. Different units are an error.
-func (r *RowReader) findUnit(texts []string, header int, titles []string) error {
-	if err := r.refuseMultipleInLines(texts[:header]); err != nil {
+// findUnit looks for the amount unit in a unit column and in the lines around the header, unless
+// the titles already include it. Conflicting units are an error.
+func (r *RowReader) findUnit(lines []string, header int, titles []string) error {
+	if err := r.refuseMultipleInLines(lines[:header]); err != nil {
 		return err
 	}
-	if r.findMissingUnit(); !r.unit.isMissing {
+	if r.detectMissingUnit(); !r.unit.isMissing {
 		return nil
 	}
-	found := []string{r.findUnitColumn(titles, func(at int) string {
-		for _, text := range texts[min(header+1, len(texts)):] {
-			if cells := Cells(text, r.lines.separator); at < len(cells) && !isRemarkOnly(cells) && normaliseUnitCell(cells[at]) != "" {
-				return cells[at]
+	units := []string{r.findUnitColumn(titles, func(col int) string {
+		for _, text := range lines[min(header+1, len(lines)):] {
+			if cells := Cells(text, r.lines.separator); col < len(cells) && !isRemarkOnly(cells) && normaliseUnitCell(cells[col]) != "" {
+				return cells[col]
 			}
 		}
 		return ""
 	})}
-	for _, text := range texts[:header] {
-		found = append(found, unitIn(text))
+	for _, text := range lines[:header] {
+		units = append(units, parseUnit(text))
 	}
-	for _, text := range texts[min(header+1, len(texts)):] {
+	for _, text := range lines[min(header+1, len(lines)):] {
 		if cells := Cells(text, r.lines.separator); isRemarkOnly(cells) {
 			if err := r.refuseMultipleInLines([]string{text}); err != nil {
 				return err
 			}
-			found = append(found, unitIn(text))
+			units = append(units, parseUnit(text))
 		}
 	}
-	for _, unit := range found {
+	for _, unit := range units {
 		switch {
 		case unit == "" || unit == r.unit.word:
 		case r.unit.word != "":
@@ -121,13 +122,11 @@ func (r *RowReader) findUnit(texts []string, header int, titles []string) error 
 	return r.addUnitToTitles()
 }
 
-// findMissingUnit records whether a column of amounts has no unit in its title.
-func (r *RowReader) findMissingUnit() {
+func (r *RowReader) detectMissingUnit() {
 	r.unit.column = -1
-	r.unit.isMissing = slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !namesUnit(c.Name) })
+	r.unit.isMissing = slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !titleHasUnit(c.Name) })
 }
 
-// addUnitToTitles adds the unit to the titles of the amounts.
 func (r *RowReader) addUnitToTitles() error {
 	if r.unit.word == "" {
 		return nil
@@ -138,7 +137,7 @@ func (r *RowReader) addUnitToTitles() error {
 	}
 	for i := range r.Columns {
 		c := &r.Columns[i]
-		if !isAmount(*c) || namesUnit(c.Name) {
+		if !isAmount(*c) || titleHasUnit(c.Name) {
 			continue
 		}
 		if c.Field == "amount_decimal" && r.unit.word == fenUnit {
@@ -153,35 +152,34 @@ func (r *RowReader) addUnitToTitles() error {
 
 // isRemarkOnly reports whether a row has a remark about the table and no values.
 func isRemarkOnly(cells []string) bool {
-	filled := 0
+	filledCount := 0
 	for _, cell := range cells {
-		if cell = strings.Trim(cell, marksAround); cell == "" {
+		if cell = strings.Trim(cell, quoteCutset); cell == "" {
 			continue
 		}
-		if filled++; filled > 2 || isValue(cell) {
+		if filledCount++; filledCount > 2 || isValue(cell) {
 			return false
 		}
 	}
-	return filled > 0
+	return filledCount > 0
 }
 
-// findUnitColumn finds the column with the unit of each row, and returns the unit of the first row.
-// The parameter firstCell is a function that returns the first cell of a column. The unit may be
-// written as a currency.
-func (r *RowReader) findUnitColumn(titles []string, firstCell func(at int) string) (unit string) {
-	for at, title := range titles {
+// findUnitColumn looks for a column that gives the unit of each row, and returns the first row's
+// unit. The currency column can serve this purpose. firstCell returns the first value in a column.
+func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) string) (unit string) {
+	for col, title := range titles {
 		hasUnitTitle := unitTitles.MatchString(PlainTitle(title))
-		if i := slices.Index(r.columnIndexes, at); i >= 0 && r.Columns[i].Field != "currency" {
+		if i := slices.Index(r.columnIndexes, col); i >= 0 && r.Columns[i].Field != "currency" {
 			continue
 		}
-		cell := normaliseUnitCell(firstCell(at))
-		found := unitCell.FindStringSubmatch(cell)
-		if found != nil && (hasUnitTitle || found[1] != "cny" && found[1] != "rmb") {
-			r.unit.column, unit = at, normaliseUnit(found[1])
+		cell := normaliseUnitCell(firstCell(col))
+		match := unitCell.FindStringSubmatch(cell)
+		if match != nil && (hasUnitTitle || match[1] != "cny" && match[1] != "rmb") {
+			r.unit.column, unit = col, normaliseUnit(match[1])
 		} else if hasUnitTitle && (cell == "" || isMultiple(cell)) {
-			r.unit.column = at
+			r.unit.column = col
 		}
-		if r.unit.column == at {
+		if r.unit.column == col {
 			r.Unused = slices.DeleteFunc(r.Unused, func(name string) bool { return name == title })
 			return unit
 		}
@@ -202,24 +200,24 @@ func (r *RowReader) unitError(fields []string) error {
 		return nil
 	}
 	cell := normaliseUnitCell(fields[r.unit.column])
-	found := unitCell.FindStringSubmatch(cell)
+	match := unitCell.FindStringSubmatch(cell)
 	switch {
-	case found != nil && normaliseUnit(found[1]) != r.unit.word, found == nil && isMultiple(cell):
+	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isMultiple(cell):
 		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: is in %s, and the first rows are not; write all amounts in one unit", cell)
 	}
 	return nil
 }
 
-// unitInRemark returns an error if a remark between the rows names another unit than the unit in
-// which amounts were read. The result isRemark is true if the row is a remark with a unit.
-func (r *RowReader) unitInRemark(rec *record) (isRemark bool, err error) {
+// checkUnitRemark reports whether rec is a remark that declares a unit. It returns an error if
+// earlier amounts were read in a different unit.
+func (r *RowReader) checkUnitRemark(rec *record) (isRemark bool, err error) {
 	if !r.unit.isMissing || !isRemarkOnly(rec.fields) {
 		return false, nil
 	}
 	if err := r.refuseMultipleInLines([]string{rec.text}); err != nil {
 		return true, fmt.Errorf("%w: %w", ErrContradictingUnits, err)
 	}
-	unit := unitIn(rec.text)
+	unit := parseUnit(rec.text)
 	if unit == "" || unit == r.unit.word || r.unit.word == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
 		return unit != "", nil
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// unitTables maps tables with one amount to the title that the column of amounts gets.
+// unitTables maps a table to the expected title of its amount column.
 var unitTables = map[string]string{
 	"单位：分\nip,金额\n203.0.113.7,5\n":                      "金额(分)",
 	"单位：,分\nip,金额\n203.0.113.7,5\n":                     "金额(分)",

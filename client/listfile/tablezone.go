@@ -12,8 +12,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// A table may name the time zone of its times in a title, 时间(UTC), above its header, 时间均为UTC, or in
-// a column 时区.
+// A table may declare its time zone in a column title such as "Time (UTC)", in a line above the
+// header, or in a separate column.
 
 var (
 	// zoneOffset matches an offset after the name UTC or GMT. zoneDistrict matches an offset in
@@ -23,21 +23,21 @@ var (
 	zonePlace    = regexp.MustCompile(`[A-Z][A-Za-z]+/[A-Z][A-Za-z_]+`)
 	zoneWord     = regexp.MustCompile(`[a-z]+`)
 	bareOffset   = regexp.MustCompile(`^([+-]?[0-9]{1,2}(?::?[0-9]{2})?)$`)
-	aboutTimes   = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
+	mentionsTime = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
 	timeOfDay    = regexp.MustCompile(`[0-9]:[0-9]{2}`)
 	zoneColumn   = regexp.MustCompile(`^(?:.*时区|(?:.*_)?time_?zone|tz|zone|utc_offset)$`)
 )
 
-// zoneHours maps names of zones to their hours from UTC. It has no names with several meanings,
-// such as CST, the zone of China and also of Chicago.
+// zoneHours maps zone names to their UTC offsets in hours.
 var zoneHours = map[string]int{"utc": 0, "gmt": 0, "jst": 9, "kst": 9, "sgt": 8, "hkt": 8, "bjt": 8, "beijing": 8, "shanghai": 8, "est": -5, "edt": -4, "pst": -8, "pdt": -7, "cet": 1, "cest": 2,
 	"北京时间": 8, "中国时间": 8, "香港时间": 8, "新加坡时间": 8, "东京时间": 9, "日本时间": 9, "首尔时间": 9, "韩国时间": 9, "曼谷时间": 7, "世界时": 0, "世界标准时间": 0, "格林尼治": 0, "格林威治": 0}
 
-// unclearZones are names with several meanings.
-var unclearZones = []string{"cst", "ist", "bst"}
+// ambiguousZones are names with several meanings. CST, for example, is used in both China and
+// Chicago.
+var ambiguousZones = []string{"cst", "ist", "bst"}
 
-// zoneIn returns the zone that a text names, or nil if it names none.
-func zoneIn(text string) (*time.Location, error) {
+// parseZone returns the zone mentioned in text, or nil.
+func parseZone(text string) (*time.Location, error) {
 	text = norm.NFKC.String(text)
 	lower := strings.ToLower(text)
 	if parts := zoneOffset.FindStringSubmatch(lower); parts != nil {
@@ -56,10 +56,10 @@ func zoneIn(text string) (*time.Location, error) {
 		}
 	}
 	for _, word := range zoneWord.FindAllString(lower, -1) {
-		if hours, known := zoneHours[word]; known {
+		if hours, ok := zoneHours[word]; ok {
 			return hoursZone(hours), nil
 		}
-		if slices.Contains(unclearZones, word) {
+		if slices.Contains(ambiguousZones, word) {
 			return nil, bilingual.Errorf("%s 是多个时区的名称，请写明偏移量，例如 UTC+8",
 				"%s is the name of several zones; write an offset such as UTC+8 there", strings.ToUpper(word))
 		}
@@ -85,23 +85,23 @@ func offsetZone(text string) *time.Location {
 	if text[0] == '-' {
 		minutes = -minutes
 	}
-	at := time.Time{}.In(time.FixedZone("", 60*minutes))
-	return time.FixedZone("UTC"+at.Format("-07:00"), 60*minutes)
+	sample := time.Time{}.In(time.FixedZone("", 60*minutes))
+	return time.FixedZone("UTC"+sample.Format("-07:00"), 60*minutes)
 }
 
-// sameZone reports whether clocks in two zones show the same time now.
+// sameZone reports whether two zones currently have the same offset.
 func sameZone(a, b *time.Location) bool {
 	now := time.Now()
-	_, first := now.In(a).Zone()
-	_, second := now.In(b).Zone()
-	return first == second
+	_, offsetA := now.In(a).Zone()
+	_, offsetB := now.In(b).Zone()
+	return offsetA == offsetB
 }
 
-// tableZone is the time zone that a table names for its times.
+// tableZone is the time zone that a table declares.
 type tableZone struct {
-	zone   *time.Location // nil if the table names no zone
-	source sourceText     // the title or line that names the zone
-	column int            // index of the column with the zone of each row; -1 if none
+	zone   *time.Location // nil if none is declared
+	source sourceText     // where the zone is declared
+	column int            // index of the zone column, or -1
 }
 
 // readTitles reads the header of a table, or the keys of JSON, and finds the time zone of the
@@ -113,20 +113,21 @@ func (r *RowReader) readTitles(o *RowOptions) error {
 		}
 		return r.findZone(r.remarks.titles, nil)
 	}
-	first, err := r.lines.firstLines()
+	firstLines, err := r.lines.peekLines()
 	if err != nil {
 		return err
 	}
 	if err := r.readHeader(o); err != nil {
 		return err
 	}
-	return r.findZone(r.remarks.titles, r.linesAboveHeader(first))
+	return r.findZone(r.remarks.titles, r.linesAboveHeader(firstLines))
 }
 
-// findZone finds the time zone of the table.
-func (r *RowReader) findZone(titles, above []string) error {
-	zoneOfTable := &r.tableZone
-	zoneOfTable.column = -1
+// findZone looks for a time zone in the titles, in the lines above the header, and in an unused
+// column.
+func (r *RowReader) findZone(titles, linesAbove []string) error {
+	declared := &r.tableZone
+	declared.column = -1
 	if !slices.ContainsFunc(r.Columns, func(c Column) bool { return timeFields[c.Field] }) {
 		return nil
 	}
@@ -137,17 +138,17 @@ func (r *RowReader) findZone(titles, above []string) error {
 			}
 		}
 	}
-	for _, text := range above {
-		if aboutTimes.MatchString(text) && !timeOfDay.MatchString(zoneOffset.ReplaceAllString(strings.ToLower(norm.NFKC.String(text)), "")) {
+	for _, text := range linesAbove {
+		if mentionsTime.MatchString(text) && !timeOfDay.MatchString(zoneOffset.ReplaceAllString(strings.ToLower(norm.NFKC.String(text)), "")) {
 			if err := r.recordZone(text, sourceText{strings.Trim(text, " ,;|\t\""), true}); err != nil {
 				return err
 			}
 		}
 	}
-	for at, title := range titles {
-		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && zoneOfTable.column < 0 && zoneColumn.MatchString(PlainTitle(title)) {
-			if zoneOfTable.column = at; r.lines.rows != nil {
-				r.lines.rows.width = max(r.lines.rows.width, at+1)
+	for col, title := range titles {
+		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneColumn.MatchString(PlainTitle(title)) {
+			if declared.column = col; r.lines.rows != nil {
+				r.lines.rows.width = max(r.lines.rows.width, col+1)
 			}
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
 		}
@@ -155,21 +156,21 @@ func (r *RowReader) findZone(titles, above []string) error {
 	return nil
 }
 
-// linesAboveHeader returns the lines above the header. The parameter has the first lines of the file.
-func (r *RowReader) linesAboveHeader(first []string) []string {
-	header := slices.IndexFunc(first, func(text string) bool {
+// linesAboveHeader returns the part of peekLines that precedes the header.
+func (r *RowReader) linesAboveHeader(firstLines []string) []string {
+	header := slices.IndexFunc(firstLines, func(text string) bool {
 		return slices.ContainsFunc(Cells(text, r.lines.separator), func(cell string) bool {
 			return strings.TrimSpace(cell) != "" && slices.Contains(r.remarks.titles, cell)
 		})
 	})
-	return first[:max(0, header)]
+	return firstLines[:max(0, header)]
 }
 
-// recordZone records the zone that a title or a line names. It returns an error if the zone is
-// unclear, or if the table has named a different zone before.
+// recordZone records the zone mentioned in text, if any. It returns an error if the zone is
+// ambiguous, or conflicts with the user's zone or an earlier declaration.
 func (r *RowReader) recordZone(text string, source sourceText) error {
-	zone, err := zoneIn(text)
-	zoneOfTable, userZone := &r.tableZone, r.cells.zone
+	zone, err := parseZone(text)
+	declared, userZone := &r.tableZone, r.cells.zone
 	switch {
 	case userZone != nil && (err != nil || zone == nil):
 		return nil
@@ -179,27 +180,27 @@ func (r *RowReader) recordZone(text string, source sourceText) error {
 		return nil
 	case userZone != nil && !sameZone(userZone, zone):
 		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: is %s, and %s says %s; leave --zone out", userZone, source, zone)
-	case zoneOfTable.zone != nil && !sameZone(zoneOfTable.zone, zone):
+	case declared.zone != nil && !sameZone(declared.zone, zone):
 		return bilingual.Errorf("时间：%s 注明时区 %s，而 %s 注明 %s，请在每个时间后写明时区，例如 2026-12-31T10:00:00+08:00",
-			"time: %s says %s, and %s says %s; write the zone behind each time, such as 2026-12-31T10:00:00+08:00", zoneOfTable.source, zoneOfTable.zone, source, zone)
+			"time: %s says %s, and %s says %s; write the zone behind each time, such as 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
 	}
-	zoneOfTable.zone, zoneOfTable.source = zone, source
+	declared.zone, declared.source = zone, source
 	return nil
 }
 
-// setRowZone sets the zone for the times of a row. It refuses the row if its own zone contradicts
-// the zone of the table or of the user.
-func (r *RowReader) setRowZone(row *Row, field func(at int) string) {
-	zoneOfTable := &r.tableZone
-	row.zone = zoneOfTable.zone
-	if zoneOfTable.column < 0 || row.fault != nil {
+// setRowZone sets the time zone of a row. It rejects the row if the zone column conflicts with the
+// table's or the user's zone.
+func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
+	declared := &r.tableZone
+	row.zone = declared.zone
+	if declared.column < 0 || row.fault != nil {
 		return
 	}
-	text := wordCell.read(field(zoneOfTable.column))
+	text := keywordCell.normalise(cellAt(declared.column))
 	if text == "" {
 		return
 	}
-	zone, err := zoneIn(text)
+	zone, err := parseZone(text)
 	if zone == nil && err == nil && bareOffset.MatchString(text) {
 		zone = offsetZone(text)
 	}

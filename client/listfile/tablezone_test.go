@@ -41,7 +41,7 @@ func TestTimeZoneOfTableIsUsed(t *testing.T) {
 			got = row.Cells[1]
 		}
 		if got != want || r.AssumedZone() != nil {
-			t.Errorf("%q: %q (%s), want %q; zone of the machine: %v", table, got, row.Fault, want, r.AssumedZone())
+			t.Errorf("%q: got %q (%s), want %q; assumed zone: %v", table, got, row.Fault, want, r.AssumedZone())
 		}
 	}
 	o := RowOptions{Fields: []string{"ip", "time"}, Zone: time.FixedZone("", 8*60*60)}

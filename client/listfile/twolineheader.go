@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// A header may have two lines. Groups stand above the titles of their columns, and units stand
+// A header may have two lines. Groups appear above the titles of their columns, and units stand
 // below the titles of amounts.
 //
 //	订单号 | 付款方 |      | 金额
 //	       | 手机号 | 账号 | 元
 
-// unitBelow matches a unit that stands below the title of the amounts.
+// unitBelow matches a unit written below an amount column's title.
 var unitBelow = regexp.MustCompile(`^(?i:[(（]?(?:人民币)?[十百千万亿]*(?:元|圆|分|角|yuan|fen|cny|rmb)[)）]?)$`)
 
-// joinTitles joins the two lines of a header. The result joined is false if the lower line does not
-// belong to the header.
+// joinTitles merges the two lines of a header. joined is false if the lower line is not part of the
+// header.
 func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles []string, joined bool) {
 	cellAt := func(line []string, column int) string {
 		if column < len(line) {
@@ -23,7 +23,7 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 		}
 		return ""
 	}
-	group := "" // the title above, if it also applies to the next columns
+	group := "" // an upper title that spans several columns
 	for column := range max(len(upper), len(lower)) {
 		above, below := cellAt(upper, column), cellAt(lower, column)
 		isGroup := cellAt(upper, column+1) == "" && cellAt(lower, column+1) != "" || partyPrefix(above) != ""
@@ -50,8 +50,8 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 	return titles, joined
 }
 
-// partyPrefix returns the prefix that the titles below a group such as 付款方 get. It is empty if the
-// group is no party of the payment.
+// partyPrefix returns the prefix for the titles below a group heading such as "payer". It returns
+// "" if the heading is not a known party or role.
 func partyPrefix(group string) string {
 	name := strings.TrimSuffix(PlainTitle(group), "信息")
 	for _, word := range partyWords {

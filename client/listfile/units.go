@@ -9,24 +9,23 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Tables for managers have amounts in 万元 or thousands. If these amounts were read as yuan, they
-// would look right, but would be too small.
+// Management reports often state amounts in a multiple of the currency, such as thousands or 万元
+// (10,000 yuan). Reading them as yuan would silently understate them.
 
-// multiple matches a unit that is a multiple of a currency, in small letters. 万事达 is not such a
-// unit, but the name of a card.
-var multiple = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万亿仟佰萬億] *(?:元|圆|圓|块|人民币|美[元金]|港[元币]|欧元|日元|英镑|澳元|加元|新台币|新加坡元|[^\p{Han} ]|$)` +
+// multipleUnit matches such a unit in lower-case text. It must not match 万事达 (Mastercard).
+var multipleUnit = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万亿仟佰萬億] *(?:元|圆|圓|块|人民币|美[元金]|港[元币]|欧元|日元|英镑|澳元|加元|新台币|新加坡元|[^\p{Han} ]|$)` +
 	`|(?:^|[^a-z])(?:(?:hundred|thousand|million|billion|lakh|crore)s?|k|m|mn|mln|mio|bn|[km](?:cny|rmb|usd|eur|hkd|yuan)|(?:cny|rmb|usd|eur|hkd|yuan)[km])(?:[^a-z]|$)` +
 	`|(?:^|[^0-9])1?0*(?:,?000)+(?:[^0-9]|$)|100 *(?:元|yuan)`)
 
-// findMultiple returns the multiple of a currency that a text names as the unit of amounts, and the
-// text before the unit. Both are empty if the text names none.
+// findMultiple finds a unit such as "thousands" in text, and returns the preceding text and the
+// unit. Both are empty if there is no match.
 func findMultiple(text string) (before, unit string) {
 	text = strings.ToLower(norm.NFKC.String(text))
-	at := multiple.FindStringIndex(text)
-	if at == nil || len(text) == 1 { // a column may be called m
+	match := multipleUnit.FindStringIndex(text)
+	if match == nil || len(text) == 1 { // a column may be called m
 		return "", ""
 	}
-	return text[:at[0]], strings.Trim(text[at[0]:at[1]], " ()[]_/-:,.'")
+	return text[:match[0]], strings.Trim(text[match[0]:match[1]], " ()[]_/-:,.'")
 }
 
 func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_decimal" }
@@ -42,17 +41,17 @@ func refuseMultipleInTitle(columns []Column) error {
 	return nil
 }
 
-// wordsBeforeUnit matches the words before a unit in a line above a table: 单位：万元. Without such
-// words, 100万元 may be part of the title of the table.
+// wordsBeforeUnit matches the words that introduce a unit, such as "unit:" or "in". Without them,
+// 100万元 may just be part of the table's caption.
 var wordsBeforeUnit = regexp.MustCompile(`(?:单位[为是]?|units?|in|[(\[])[ :]*(?:人民币|rmb|cny|usd)?[ :]*$`)
 
 // refuseMultipleInLines returns an error if one of the lines says that the amounts are in a unit
 // such as 万元.
-func (r *RowReader) refuseMultipleInLines(texts []string) error {
+func (r *RowReader) refuseMultipleInLines(lines []string) error {
 	if !slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !inYuan(c.Name) }) {
 		return nil
 	}
-	for _, text := range texts {
+	for _, text := range lines {
 		if before, unit := findMultiple(text); unit != "" && wordsBeforeUnit.MatchString(before) {
 			return bilingual.Errorf("文件：表头上方注明金额以%s为单位，请写出完整金额（例如 12500.00），并删除该行",
 				"file: says above the header that amounts are in units of %s; write out each amount, such as 12500.00, and take that line out", unit)

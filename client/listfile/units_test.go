@@ -33,12 +33,12 @@ func TestAmountsInMultiplesOfTheCurrencyAreRefused(t *testing.T) {
 }
 
 func TestMultipleAboveHeaderIsRefused(t *testing.T) {
-	for above, refused := range map[string]bool{
+	for above, wantErr := range map[string]bool{
 		"单位：万元": true, "十二月投诉订单（单位：人民币万元）": true, "投诉订单（千元）": true, "Complaints, in thousands": true,
 		"单位：元": false, "100万元以上的订单": false, "订单（2000笔）": false,
 	} {
 		_, err := openTable(above+"\nip,金额\n203.0.113.7,5\n", RowOptions{})
-		if (err != nil) != refused {
+		if (err != nil) != wantErr {
 			t.Errorf("%s: %v", above, err)
 		}
 	}

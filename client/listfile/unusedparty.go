@@ -9,10 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// withRole adds the role in a payment, such as payer, to a column that the user has mapped to a
-// field without a role, if the title of the column names the role.
+// withRole adds a payment role to a user's column mapping if the title implies one. For example,
+// mapping "payer mobile" to "phone" yields "payer.phone".
 func (o *RowOptions) withRole(c Column, title string) Column {
-	if _, isKind := kindOf(c.Field); !isKind || !o.Repeat || strings.Contains(c.Field, ".") {
+	if _, isKind := fieldKind(c.Field); !isKind || !o.Repeat || strings.Contains(c.Field, ".") {
 		return c
 	}
 	role, _ := splitRole(title)
@@ -27,24 +27,23 @@ func (o *RowOptions) withRole(c Column, title string) Column {
 	return c
 }
 
-// refuseUnusedParty returns an error if a table of payments has no amount, payer or payee, and an
-// unused column may contain it. Without this column, the advice would be milder than for the whole
-// payment.
+// refuseUnusedParty returns an error if a payment file lacks an amount, payer or payee that an
+// unused column might contain. Checking an incomplete payment could give too lenient a result.
 func (r *RowReader) refuseUnusedParty() error {
 	if !r.isPayments {
 		return nil
 	}
 	hasParty := func(role string) bool {
 		return slices.ContainsFunc(r.Columns, func(c Column) bool {
-			_, isKind := kindOf(c.Field)
+			_, isKind := fieldKind(c.Field)
 			return isKind && (strings.HasPrefix(c.Field, role) || role == "payer." && !strings.Contains(c.Field, "."))
 		})
 	}
 	for _, title := range r.Unused {
 		field := fieldAtEnd(title)
-		kind, isKind := kindOf(field)
+		kind, isKind := fieldKind(field)
 		switch {
-		case field == "amount" && !r.has("amount") && !r.has("amount_decimal"):
+		case field == "amount" && !r.hasField("amount") && !r.hasField("amount_decimal"):
 			return bilingual.Errorf("第 %[1]d 行（表头）：没有金额列，%[2]q 可能是金额；请用 --column '%[3]s=amount' 指定，或删除该列",
 				"line %d: header: no column is read as the amount, and %q may be it; name the right one with --column '%s=amount', or take it out", r.headerLine, title, title)
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
@@ -56,12 +55,12 @@ func (r *RowReader) refuseUnusedParty() error {
 	return nil
 }
 
-// fieldAtEnd returns the field that the end of a title means: amount for 实付金额.
+// fieldAtEnd returns the field for the longest known suffix of a title: "amount" for paid_amount.
 func fieldAtEnd(title string) string {
 	name := PlainTitle(title)
-	for at := range name {
-		if at > 0 && (name[at-1] == '_' || name[at] >= utf8.RuneSelf) && titles[name[at:]] != "" {
-			return titles[name[at:]]
+	for i := range name {
+		if i > 0 && (name[i-1] == '_' || name[i] >= utf8.RuneSelf) && fieldsByTitle[name[i:]] != "" {
+			return fieldsByTitle[name[i:]]
 		}
 	}
 	return ""

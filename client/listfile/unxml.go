@@ -152,13 +152,13 @@ func (un *unParty) party(line int, person bool) party {
 	if person {
 		kind = risk.KindPerson
 	}
-	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primary)
-	p.addNames(kind, un.Script, primary)
+	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primaryName)
+	p.addNames(kind, un.Script, primaryName)
 	for _, alias := range append(un.Aliases, un.Others...) {
 		if strings.EqualFold(singleSpaces(alias.Quality), "low") {
-			p.addNames(kind, alias.Name, weak)
+			p.addNames(kind, alias.Name, weakAlias)
 		} else {
-			p.addNames(kind, alias.Name, strong)
+			p.addNames(kind, alias.Name, strongAlias)
 		}
 	}
 	nations := slices.DeleteFunc(un.Nationality, func(name string) bool { return countryOf(name) == "" })

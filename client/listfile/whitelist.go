@@ -9,29 +9,29 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// The name of a sheet, or a line above or inside a table, may say that the rows must not be listed:
-// 白名单, 以下商户已解除.
+// A sheet name or a caption may say that the rows are not to be blacklisted, for example "white
+// list" or "the following were removed". The reader rejects such files.
 
 var (
 	whiteListWords = regexp.MustCompile(`(?i)白名单|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|white ?list|allow ?list|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
-	// aboutNextLines matches a comment line that is about the lines below it. Other comments with
-	// the same words only explain the list.
+	// aboutNextLines matches a comment that introduces the lines below it. Other comments may
+	// mention a white list harmlessly.
 	aboutNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
-	// likeIdentifier matches characters that can be inside an identifier but not inside a caption:
+	// likeIdentifier matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.
-	likeIdentifier = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
-	listedWords    = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
+	likeIdentifier    = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
+	notWhiteListWords = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
 )
 
-// longestCaption is the largest length of a caption. A Chinese character counts as two characters.
-// Longer texts are explanations.
-const longestCaption = 60
+// maxCaptionWidth is the maximum width of a caption, counting a Chinese character as two. Longer
+// text is treated as an explanation.
+const maxCaptionWidth = 60
 
-func isShort(text string) bool { return (len(text)+utf8.RuneCountInString(text))/2 <= longestCaption }
+func isShort(text string) bool { return (len(text)+utf8.RuneCountInString(text))/2 <= maxCaptionWidth }
 
 // isWhiteListCaption reports whether a caption says that the rows must not be listed.
 func isWhiteListCaption(caption string) bool {
-	return isShort(caption) && whiteListWords.MatchString(caption) && !listedWords.MatchString(caption) && !likeIdentifier.MatchString(caption)
+	return isShort(caption) && whiteListWords.MatchString(caption) && !notWhiteListWords.MatchString(caption) && !likeIdentifier.MatchString(caption)
 }
 
 // mayBeWhiteList is a quick test that excludes most lines before the slower isWhiteListCaption.
@@ -39,9 +39,9 @@ func mayBeWhiteList(line string) bool {
 	return len(line) < 1024 && strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
 }
 
-// refuseWhiteLine returns an error if a line says that the lines below it must not be listed. It is
-// for files without columns, and for JSON.
-func (r *RowReader) refuseWhiteLine(number int, text string) error {
+// refuseWhiteLine returns an error if a line marks the lines below it as a white list. It handles
+// plain lists and JSON.
+func (r *RowReader) refuseWhiteLine(lineNumber int, text string) error {
 	if !r.isList || !mayBeWhiteList(text) {
 		return nil
 	}
@@ -60,12 +60,12 @@ func (r *RowReader) refuseWhiteLine(number int, text string) error {
 			}
 		}
 	}
-	return r.refuseWhiteList(number, text)
+	return r.refuseWhiteList(lineNumber, text)
 }
 
-// ValidateRest reads the rest of the file, and returns the error at which [RowReader.Next] would stop. If the file
-// can be read twice, the caller finds the error in this way before it sends the first row. ValidateRest is faster
-// than reading the rows.
+// ValidateRest consumes the rest of the file and returns the error that [RowReader.Next] would
+// eventually return. It is faster than reading the rows. A caller that can read the file twice uses
+// it to find errors before sending anything.
 func (r *RowReader) ValidateRest() error {
 	for r.parties == nil {
 		var err error
@@ -92,10 +92,10 @@ func (r *RowReader) ValidateRest() error {
 	return nil
 }
 
-// refuseWhiteList returns an error if a caption says that the rows must not be listed. The
-// parameter line is 0 for captions above the rows.
+// refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
+// captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	if !r.isList || r.has("delisted") && !r.refusesUnknownKeys {
+	if !r.isList || r.hasField("delisted") && !r.refusesUnknownKeys {
 		return nil
 	}
 	for _, text := range captions {
@@ -112,9 +112,9 @@ func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
 	return nil
 }
 
-// captionsIn returns the lines that have one text and no value.
-func (r *RowReader) captionsIn(texts []string) (captions []string) {
-	for _, text := range texts {
+// captionsIn returns the lines that consist of a single cell of prose.
+func (r *RowReader) captionsIn(lines []string) (captions []string) {
+	for _, text := range lines {
 		if cells := Cells(text, r.lines.separator); countFilled(trimCells(cells)) == 1 && isRemarkOnly(cells) {
 			captions = append(captions, text)
 		}

@@ -7,7 +7,7 @@ import (
 
 func TestWhiteListIsRefused(t *testing.T) {
 	longList := strings.Repeat("203.0.113.7\n", 100)
-	for text, refused := range map[string]bool{
+	for text, wantErr := range map[string]bool{
 		"白名单商户\nip,note\n203.0.113.7,x\n": true, "ip,note\n203.0.113.7,x\n以下商户已解除：,\n203.0.113.8,x\n": true, "Whitelist\nip,note\n203.0.113.7,x\n": true,
 		"黑名单\nip,note\n203.0.113.7,x\n": false, "黑白名单\nip,note\n203.0.113.7,x\n": false, "ip,note\n203.0.113.7,已解除\n": false, "黑名单（不含白名单商户）\nip,note\n203.0.113.7,x\n": false,
 		"ip\n" + longList + "以下IP已解除\n203.0.113.8\n": true, "ip,note\n" + longList + "The following are no longer listed,\n203.0.113.8,\n": true,
@@ -15,28 +15,28 @@ func TestWhiteListIsRefused(t *testing.T) {
 	} {
 		for name, o := range map[string]RowOptions{"named format": {}, "recognised format": {Format: FormatValues, Guess: true, Identity: "value"}} {
 			o.Fields = []string{"value", "ip", "domain", "note", "delisted"}
-			expectRefusal(t, name, text, o, refused)
+			expectRefusal(t, name, text, o, wantErr)
 		}
 	}
-	for text, refused := range map[string]bool{
+	for text, wantErr := range map[string]bool{
 		longList: false, longList + "以下IP已解除\n203.0.113.8\n": true, longList + "# the following were delisted\n203.0.113.8\n": true, longList + "# 白名单：\n203.0.113.8\n": true,
 		longList + "# to be delisted write to us\n203.0.113.8\n": false, longList + "whitelist.example.org\n": false, longList + "whitelist@example.org\n": false,
 	} {
-		expectRefusal(t, "list without columns", text, RowOptions{Format: FormatValues, Fields: []string{"value", "delisted"}, Identity: "value"}, refused)
+		expectRefusal(t, "list without columns", text, RowOptions{Format: FormatValues, Fields: []string{"value", "delisted"}, Identity: "value"}, wantErr)
 	}
-	for text, refused := range map[string]bool{
+	for text, wantErr := range map[string]bool{
 		`{"ip":"203.0.113.7"}` + "\n" + `{"ip":"以下IP已解除"}` + "\n" + `{"ip":"203.0.113.8"}`:                                              true,
 		`{"ip":"203.0.113.7"}` + "\n以下IP已解除\n" + `{"ip":"203.0.113.8"}`:                                                                 true,
 		`{"ip":"203.0.113.7","note":"已解除"}` + "\n" + `{"ip":"203.0.113.8"}` + "\n" + `{"ip":null,"note":"已解除"}` + "\n" + `{"ip":"::9"}`: true,
 		`{"ip":"203.0.113.7","note":"已解除"}` + "\n" + `{"ip":"203.0.113.8"}`:                                                             false,
 	} {
-		expectRefusal(t, "JSON lines", text, RowOptions{Format: FormatNDJSON, Fields: []string{"ip", "note", "delisted"}}, refused)
+		expectRefusal(t, "JSON lines", text, RowOptions{Format: FormatNDJSON, Fields: []string{"ip", "note", "delisted"}}, wantErr)
 	}
 }
 
 // expectRefusal reads a file once with ValidateRest and once row by row, and expects an error from
 // both or from neither.
-func expectRefusal(t *testing.T, name, text string, o RowOptions, refused bool) {
+func expectRefusal(t *testing.T, name, text string, o RowOptions, wantErr bool) {
 	t.Helper()
 	if o.Format == "" {
 		o.Format = FormatCSV
@@ -57,7 +57,7 @@ func expectRefusal(t *testing.T, name, text string, o RowOptions, refused bool) 
 		}
 		return err
 	}
-	if validateErr, readErr := read(true), read(false); (validateErr != nil) != refused || (readErr != nil) != refused {
+	if validateErr, readErr := read(true), read(false); (validateErr != nil) != wantErr || (readErr != nil) != wantErr {
 		t.Errorf("%s: %.60q: ValidateRest returns %v, reading the rows %v", name, text, validateErr, readErr)
 	}
 }

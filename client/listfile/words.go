@@ -9,47 +9,44 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wordMap maps each word that people use in tables to its normal word. The parameter has the words
-// for each normal word, separated by spaces.
+// wordMap inverts a map from canonical words to their space-separated synonyms.
 func wordMap(synonyms map[string]string) map[string]string {
-	all := map[string]string{}
-	for normal, texts := range synonyms {
-		all[foldWord(normal)] = normal
+	words := map[string]string{}
+	for canonical, texts := range synonyms {
+		words[foldWord(canonical)] = canonical
 		for _, text := range strings.Fields(texts) {
-			all[foldWord(text)] = normal
+			words[foldWord(text)] = canonical
 		}
 	}
-	return all
+	return words
 }
 
-// foldWord removes differences in capitals, spaces, hyphens and width.
+// foldWord normalises case, spaces, hyphens and character width.
 func foldWord(text string) string { return risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text))) }
 
-// levels has the words for the levels of risk. Level 1 is the most severe. Words of scales with
-// more than three levels, such as 较高, are missing, because it is not clear to which of the three
-// levels they belong.
+// levels maps words to risk levels, where 1 is the most severe. Words from finer scales, such as 较高
+// (fairly high), are omitted because they fit none of the three levels clearly.
 var levels = wordMap(map[string]string{
 	"1": "高 高级 严重 一 一级 壹级 1级 I I级 high severe critical grave level-1",
 	"2": "中 中级 中等 二 二级 贰级 2级 II II级 medium mid middle moderate level-2",
 	"3": "低 低级 轻微 三 三级 叁级 3级 III III级 low minor slight level-3",
 })
 
-// NormaliseLevel returns the number of the risk level that a word means: 1 for 高, high and 一级. Other
-// texts are returned unchanged.
+// NormaliseLevel converts a word to a risk level: "high", 高 and 一级 all yield "1". Any other text is
+// returned unchanged.
 func NormaliseLevel(text string) string {
 	if len(text) == 1 {
 		return text
 	}
 	word := foldWord(text)
-	for _, ending := range []string{"", "风险", "风险等级", "_risk"} {
-		if level, found := strings.CutSuffix(word, ending); found && levels[level] != "" {
+	for _, suffix := range []string{"", "风险", "风险等级", "_risk"} {
+		if level, found := strings.CutSuffix(word, suffix); found && levels[level] != "" {
 			return levels[level]
 		}
 	}
 	return text
 }
 
-// paymentResults has the words for the result of a payment.
 var paymentResults = wordMap(map[string]string{
 	"approved": "approve success succeeded successful settled paid completed complete finished trade_success trade_finished " +
 		"成功 交易成功 支付成功 付款成功 扣款成功 已支付 已付款 已完成 交易完成 批准 已批准 通过 已通过",
@@ -61,27 +58,24 @@ var paymentResults = wordMap(map[string]string{
 	"refunded":        "refund 已退款 转入退款",
 })
 
-// ParsePaymentResult returns the normal word for the result of a payment: approved, declined,
-// charged_back, confirmed_fraud or confirmed_good. It returns unpaid if the payment was never made,
-// refunded if it was paid back, and an empty text for unknown words.
+// ParsePaymentResult returns the canonical payment result: approved, declined, charged_back,
+// confirmed_fraud, confirmed_good, unpaid or refunded. It returns "" for unknown words.
 func ParsePaymentResult(text string) string { return paymentResults[foldWord(text)] }
 
-// inspectionResults has the words for the result of an inspection.
 var inspectionResults = wordMap(map[string]string{
 	"passed": "pass ok 合格 通过 已通过 正常 符合 无异常 未发现异常 巡检合格 巡检通过 巡检正常",
 	"failed": "fail 不合格 未通过 不通过 异常 不符合 不正常 巡检不合格 巡检未通过 巡检异常",
 })
 
-// ParseInspectionResult returns passed or failed. It returns an empty text for unknown words.
+// ParseInspectionResult returns passed or failed. It returns an empty string for unknown words.
 func ParseInspectionResult(text string) string { return inspectionResults[foldWord(text)] }
 
-// caseRoles has the words for the role of a person in a case.
 var caseRoles = wordMap(map[string]string{
 	"suspect": "嫌疑人 犯罪嫌疑人 嫌疑 涉案人 涉案人员 被举报人 offender fraudster",
 	"victim":  "受害人 受害者 被害人 受骗人 被骗人 事主",
 	"linked":  "关联人 关联 关联人员 关系人",
 })
 
-// NormaliseRole returns the role that a word means: suspect, victim or linked. Other texts are returned
-// unchanged.
+// NormaliseRole returns the role that a word means: suspect, victim or linked. Any other text is
+// returned unchanged.
 func NormaliseRole(text string) string { return cmp.Or(caseRoles[foldWord(text)], text) }

@@ -12,30 +12,32 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// This package reads workbooks without a library, because it needs the rows of a sheet as a stream.
-// The library Excelize unpacks all sheets into memory, copies a long cell several times, and
-// returns 16,384 cells for each row below a row with a cell in the last column. The packed workbook
-// is kept in memory, because raw identifiers must not be written to a temporary file.
+// This package parses workbooks itself because it needs to stream rows in bounded memory. The
+// Excelize library unpacks all sheets into memory and copies long cells several times. After one
+// cell in the last column, it also returns 16,384 cells for every later row.
+//
+// The compressed workbook is kept in memory, because raw identifiers must not be written to a
+// temporary file.
 
 const (
 	maxBookBytes  = 64 << 20  // the packed file
 	maxSheetBytes = 512 << 20 // a sheet, unpacked
-	maxTextsBytes = 128 << 20 // the texts that the cells of all sheets share
+	maxTextsBytes = 128 << 20 // the shared string table
 	maxPartBytes  = 16 << 20  // any other part
 
-	// A part that unpacks to more than maxRatio times its packed size is refused, because no table
-	// is so repetitive. Apache POI has the same limit.
-	maxRatio   = 100
-	smallBytes = 16 << 20 // a part of up to this size may have any ratio
+	// maxRatio is the maximum compression ratio of a part, as a guard against ZIP bombs. Apache POI
+	// uses the same limit.
+	maxRatio         = 100
+	ratioExemptBytes = 16 << 20 // parts up to this size are exempt from maxRatio
 )
 
 var (
-	bookMark    = []byte("PK\x03\x04")
-	oldBookMark = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
+	xlsxMagic = []byte("PK\x03\x04")
+	xlsMagic  = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
 
 	errOldBook = bilingual.Errorf("文件：是旧版 Excel（.xls）格式，或设有密码；请去掉密码，另存为 .xlsx 或 CSV",
 		"file: is a workbook in the old .xls format, or protected by a password; save it as .xlsx or CSV, without a password")
-	// errBook is the error for a ZIP archive that is no workbook, and for a damaged workbook.
+	// errBook is returned for a damaged workbook or any other ZIP archive.
 	errBook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
 		"file: is an archive or a damaged .xlsx workbook; unpack it, or save the list as CSV")
 	errBigBook = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
@@ -47,7 +49,7 @@ var (
 
 // workbook is an .xlsx file: a ZIP archive of XML parts (ECMA-376).
 type workbook struct {
-	parts          map[string]*zip.File // by their names in small letters
+	parts          map[string]*zip.File // by lower-case name
 	sheets         []*sheet
 	countsFrom1904 bool // days are counted from 1904-01-01 and not from 1900
 	styles         []numberStyle
@@ -82,8 +84,7 @@ func openWorkbook(in io.Reader) (*workbook, error) {
 	return b, nil
 }
 
-// bookError returns errors for the user unchanged. It replaces errors of the archive or its XML by
-// errBook.
+// bookError replaces low-level ZIP and XML errors with errBook.
 func bookError(err error) error {
 	if errors.Is(err, errBigBook) || errors.Is(err, errLongCell) {
 		return err
@@ -133,7 +134,7 @@ func (b *workbook) links(part, folder string) (links []link, err error) {
 	if b.parts[part] == nil {
 		return nil, nil
 	}
-	err = b.eachElement(part, maxPartBytes, func(m *markup, e element) error {
+	err = b.eachElement(part, maxPartBytes, func(m *xmlReader, e element) error {
 		if e.name != "Relationship" {
 			return nil
 		}
@@ -154,7 +155,7 @@ func (b *workbook) readSheets(part string, links []link) error {
 			parts[l.id] = l.part
 		}
 	}
-	return b.eachElement(part, maxPartBytes, func(m *markup, e element) error {
+	return b.eachElement(part, maxPartBytes, func(m *xmlReader, e element) error {
 		switch e.name {
 		case "workbookPr":
 			system := e.attribute("date1904")
@@ -175,20 +176,20 @@ func (b *workbook) open(part string, limit uint64) (io.ReadCloser, error) {
 	if f == nil {
 		return nil, errBook
 	}
-	if size := f.UncompressedSize64; size > limit || size > smallBytes && size/maxRatio > f.CompressedSize64 {
+	if size := f.UncompressedSize64; size > limit || size > ratioExemptBytes && size/maxRatio > f.CompressedSize64 {
 		return nil, errBigBook
 	}
-	return f.Open() // reading fails if the part is larger than the archive says
+	return f.Open() // reads fail if the declared size is exceeded
 }
 
 // eachElement calls visit for each element of a part.
-func (b *workbook) eachElement(part string, limit uint64, visit func(*markup, element) error) error {
+func (b *workbook) eachElement(part string, limit uint64, visit func(*xmlReader, element) error) error {
 	in, err := b.open(part, limit)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	m := newMarkup(in)
+	m := newXMLReader(in)
 	for {
 		e, err := m.next()
 		if isEnd(err) {

@@ -18,8 +18,7 @@ type failer interface {
 	Fatal(...any)
 }
 
-// sheetXML has parts of the XML of a workbook with one sheet. The other parts are the same in all
-// tests.
+// sheetXML holds the variable XML fragments of a one-sheet test workbook.
 type sheetXML struct {
 	rows           string // inside sheetData
 	afterRows      string // after sheetData, such as mergeCells
@@ -30,8 +29,8 @@ type sheetXML struct {
 
 const mainNamespace = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"`
 
-// huge stands for 128 MiB of text, which [sheetXML.pack] writes in its place.
-const huge = "HUGE"
+// hugePlaceholder is replaced with 128 MiB of text by [sheetXML.pack].
+const hugePlaceholder = "HUGE"
 
 var mebibyte = strings.Repeat("a", 1<<20)
 
@@ -54,7 +53,7 @@ func (s sheetXML) pack(t failer) []byte {
 			t.Fatal(err)
 		}
 		for _, text := range part[1:] {
-			before, after, isHuge := strings.Cut(text, huge)
+			before, after, isHuge := strings.Cut(text, hugePlaceholder)
 			_, err := io.WriteString(out, before)
 			for n := 0; isHuge && err == nil && n < 128; n++ {
 				_, err = io.WriteString(out, mebibyte)
@@ -77,8 +76,7 @@ func textCellXML(cell, text string) string {
 	return `<c r="` + cell + `" t="inlineStr"><is><t>` + text + `</t></is></c>`
 }
 
-// readAll returns the cells of each row, separated by |. For a row with an error it returns the
-// error.
+// readAll returns each row as its cells joined by "|", or as "! " and the error message.
 func readAll(t failer, in io.Reader, o RowOptions) (rows []string) {
 	t.Helper()
 	r, err := NewRowReader(in, o)
@@ -138,7 +136,7 @@ func TestWorkbookCellsAreReadAsShown(t *testing.T) {
 			rows: `<row r="1">` + textCellXML("A1", "ip") + textCellXML("B1", "note") + `</row><row r="2">` + textCellXML("A2", "192.0.2.1") + cell + `</row>`}
 		got := readAll(t, bytes.NewReader(book.pack(t)), RowOptions{Format: FormatCSV, Fields: []string{"ip", "note"}})
 		if want := strings.TrimPrefix("192.0.2.1|"+want, "192.0.2.1|! "); len(got) != 1 || strings.TrimPrefix(got[0], "! ") != want {
-			t.Errorf("%s: %q, want %q", cell, got, want)
+			t.Errorf("%s: got %q, want %q", cell, got, want)
 		}
 	}
 }
@@ -161,7 +159,7 @@ func TestMergedCellsFillEachRow(t *testing.T) {
 		rows: `<row r="1">` + textCellXML("A1", "note") + textCellXML("B1", "ip") + textCellXML("C1", "amount") + textCellXML("D1", "level") + `</row>` +
 			`<row r="2">` + textCellXML("A2", "套现") + textCellXML("B2", "192.0.2.1") + textCellXML("C2", "10") + `</row>` +
 			`<row r="3">` + textCellXML("B3", "192.0.2.2") + textCellXML("C3", "20") + `</row>` +
-			`<row r="4"><c r="A4"/></row>` + // the range includes this row, which has no text of its own
+			`<row r="4"><c r="A4"/></row>` + // an empty row inside the merged range
 			`<row r="5">` + textCellXML("A5", "赌博") + textCellXML("B5", "192.0.2.3") + textCellXML("C5", "30") + `</row>` +
 			`<row r="6">` + textCellXML("B6", "192.0.2.4") + `</row>` +
 			`<row r="7">` + textCellXML("B7", "192.0.2.5") + textCellXML("C7", "1") + `</row>`,
@@ -174,9 +172,9 @@ func TestMergedCellsFillEachRow(t *testing.T) {
 	}
 }
 
-// allocated returns the number of bytes that a function allocates on the heap, including bytes that
+// allocatedBytes returns the number of bytes that a function allocates on the heap, including bytes that
 // it frees.
-func allocated(function func()) uint64 {
+func allocatedBytes(function func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	function()
@@ -187,14 +185,14 @@ func allocated(function func()) uint64 {
 // A workbook of half a megabyte can unpack to hundreds of megabytes.
 func TestHugeCellIsRefusedEarly(t *testing.T) {
 	for name, book := range map[string]sheetXML{
-		"a huge cell in the sheet":     {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", huge) + `</row>`},
-		"a huge shared text":           {rows: `<row><c t="s"><v>0</v></c></row>`, texts: "<si><t>" + huge + "</t></si>"},
+		"a huge cell in the sheet":     {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", hugePlaceholder) + `</row>`},
+		"a huge shared text":           {rows: `<row><c t="s"><v>0</v></c></row>`, texts: "<si><t>" + hugePlaceholder + "</t></si>"},
 		"a cell of 12 MiB":             {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", strings.Repeat(mebibyte, 12)) + `</row>`},
 		"a huge cell in many elements": {rows: `<row>` + textCellXML("A1", "ip") + `</row><row><c r="A2" t="inlineStr"><is>` + strings.Repeat("<r><t>"+mebibyte[:1<<10]+"</t></r>", 2<<10) + `</is></c></row>`},
 	} {
 		packed := book.pack(t)
 		var err error
-		used := allocated(func() {
+		used := allocatedBytes(func() {
 			var r *RowReader
 			if r, err = NewRowReader(bytes.NewReader(packed), RowOptions{Format: FormatCSV, Fields: []string{"ip"}}); err == nil {
 				_, err = r.Next()
@@ -209,7 +207,7 @@ func TestHugeCellIsRefusedEarly(t *testing.T) {
 	}
 }
 
-// A forgotten cell in the last column must not make 16,384 cells of each row.
+// A stray cell in the last column must not expand every row to 16,384 cells.
 func TestDistantCellNeedsLittleMemory(t *testing.T) {
 	const rows = 20_000
 	read := func(distantCell func(row int) string) uint64 {
@@ -222,7 +220,7 @@ func TestDistantCellNeedsLittleMemory(t *testing.T) {
 			fmt.Fprintf(&all, `<row r="%d">%s%s</row>`, n, textCellXML(fmt.Sprint("A", n), ip), distantCell(n))
 		}
 		packed := sheetXML{rows: all.String()}.pack(t)
-		return allocated(func() {
+		return allocatedBytes(func() {
 			if got := readAll(t, bytes.NewReader(packed), RowOptions{Format: FormatCSV, Fields: []string{"ip"}}); len(got) != rows-1 || got[rows-2] != "10.0.78.32" {
 				t.Errorf("%d rows, the last %q", len(got), got[len(got)-1])
 			}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// AssumedZone returns the zone in which times without a zone were read. It is nil if all times so far
-// have their own zone.
+// AssumedZone returns the default zone if it has been applied to any time so far, and nil
+// otherwise.
 func (r *RowReader) AssumedZone() *time.Location {
 	if !r.cells.hasZoneless {
 		return nil
@@ -29,32 +29,31 @@ func (c *cellReader) location() *time.Location {
 // zonedLayout is RFC 3339 with the fraction of a second, if there is one.
 const zonedLayout = "2006-01-02T15:04:05.999Z07:00"
 
-// momentFields are the fields that mean a single moment. In these fields, a date means the first
-// moment of the day.
-var momentFields = []string{"time", "transaction_date"}
+// instantFields are the fields in which a bare date means the start of that day.
+var instantFields = []string{"time", "transaction_date"}
 
-// addZone adds a zone to a time that has none. A date usually stays unchanged: the code that makes
-// the report reads it in the right zone, and knows whether the day is included. The parameter
-// zoneOfTable is the zone that the table names, or nil.
-func (c *cellReader) addZone(field, text string, zoneOfTable *time.Location) string {
-	zone := zoneOfTable
+// addZone adds a zone to a time that lacks one. It prefers declaredZone, which may be nil, to the
+// default zone. Most bare dates are left unchanged, because only the caller knows whether the day
+// is inclusive.
+func (c *cellReader) addZone(field, text string, declaredZone *time.Location) string {
+	zone := declaredZone
 	if zone == nil {
 		zone = c.location()
 	}
-	s, err := ParseSpan(text, zone)
-	if err != nil || !s.HasNoZone {
+	span, err := ParseSpan(text, zone)
+	if err != nil || !span.HasNoZone {
 		return text
 	}
-	c.hasZoneless = c.hasZoneless || zoneOfTable == nil
-	at := s.First
+	c.hasZoneless = c.hasZoneless || declaredZone == nil
+	millis := span.First
 	switch {
-	case !s.IsDay:
+	case !span.IsDay:
 	case c.zone != nil && field == "until":
-		at = s.Last + 1
-	case c.zone == nil && zoneOfTable == nil || !slices.Contains(momentFields, field):
+		millis = span.Last + 1
+	case c.zone == nil && declaredZone == nil || !slices.Contains(instantFields, field):
 		return text
 	}
-	return time.UnixMilli(at).In(zone).Format(zonedLayout)
+	return time.UnixMilli(millis).In(zone).Format(zonedLayout)
 }
 
 // mayBeTime reports whether a text is long enough for a date. A period such as 30d is not.
@@ -66,11 +65,10 @@ func mayBeTime(text string) bool {
 // spreadsheets save it.
 var timeOnly = regexp.MustCompile(`^([0-9]{1,2}(:[0-9]{2}){1,2}(\.[0-9]+)?|[0-9]{1,6}|0?\.[0-9]+(E-[0-9]+)?)$`)
 
-// fillMissingDate copies the date from the column transaction_date into the column time, if that
-// column is empty or has only a time of day.
-func (r *RowReader) fillMissingDate(row []string) {
+// fillMissingDate copies "transaction_date" into "time" if the time is empty or lacks a date.
+func (r *RowReader) fillMissingDate(cells []string) {
 	dateIndex, timeIndex := r.cells.date, r.cells.time
-	if dateIndex >= 0 && timeIndex >= 0 && dateIndex < len(row) && timeIndex < len(row) && row[dateIndex] != "" && (row[timeIndex] == "" || timeOnly.MatchString(row[timeIndex])) {
-		row[timeIndex] = row[dateIndex]
+	if dateIndex >= 0 && timeIndex >= 0 && dateIndex < len(cells) && timeIndex < len(cells) && cells[dateIndex] != "" && (cells[timeIndex] == "" || timeOnly.MatchString(cells[timeIndex])) {
+		cells[timeIndex] = cells[dateIndex]
 	}
 }
