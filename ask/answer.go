@@ -5,42 +5,45 @@ import (
 	"fmt"
 )
 
-// Advice is the node's recommendation for a payment. If a newer node returns an advice that is not among the
-// constants, verify the payer, as for StepUp. The zero value is no advice.
+// Advice is the node's recommendation for a payment. Treat an unknown value from a newer node as
+// StepUp. The zero value means that there was no answer.
 type Advice string
 
-// The advices, from mild to strict.
+// Advice values, from mildest to strictest.
 const (
 	Allow           Advice = "allow"            // authorize
 	Observe         Advice = "observe"          // authorize, and mark the payment for review
 	StepUp          Advice = "step_up"          // verify the payer again, and authorize if that succeeds
 	Limit           Advice = "limit"            // authorize up to your limit for such payments
 	DelaySettlement Advice = "delay_settlement" // authorize, and settle with the merchant later
-	HoldFunds       Advice = "hold_funds"       // authorize, and freeze the money until an inquiry has ended
+	HoldFunds       Advice = "hold_funds"       // authorize, and freeze the funds pending an inquiry
 	Deny            Advice = "deny"             // refuse, and tell the customer the reason and how to appeal
 )
 
-// Answer is the verdict about one payment. The zero value, which comes with each error, authorizes nothing.
+// Answer is the result of a check. The zero value, which accompanies every error, authorizes
+// nothing.
 type Answer struct {
 	Advice Advice `json:"advice"`
-	// Unenforced means that the institution is not live yet. Let your old system decide, and log the advice.
+	// Unenforced means that your institution has not gone live on the network yet. Let your
+	// existing system decide, and log the advice.
 	Unenforced bool `json:"unenforced"`
-	// Stale means that the node's data is old, because it has lost the connection to the other nodes. Newer
-	// listings may be missing. The advice is therefore at least the one in stale.advice of node.yaml.
+	// Stale means that the node has lost contact with the other nodes and may be missing recent
+	// blacklist entries. The advice is then at least as strict as the stale.advice setting in
+	// node.yaml.
 	Stale bool `json:"stale"`
-	// ResponseCode is the code of ISO 8583 (data element 39) for the advice. While Unenforced is set, it is the
-	// code for Allow.
+	// ResponseCode is the ISO 8583 response code (data element 39) for the advice. While Unenforced
+	// is set, it is the code for Allow.
 	ResponseCode string `json:"responseCode"`
-	// DecisionID is the id under which the nodes keep the answer. Log it, so that `risknet decision show` can
-	// find the answer later.
+	// DecisionID identifies the stored answer. Log it, so that you can look the answer up later
+	// with `risknet decision show`.
 	DecisionID string `json:"decisionId"`
-	// Listed reports whether a subject of the payment, such as the payee, has a listing in force. It does not depend
-	// on the advice.
+	// Listed reports whether any identifier in the payment has a listing (a blacklist entry) in
+	// force, whatever the advice.
 	Listed  bool     `json:"listed"`
 	Reasons []Reason `json:"reasons"`
 }
 
-// Reason is a rule or a listing that has led to the advice.
+// Reason is a rule or listing that contributed to the advice.
 type Reason struct {
 	Rule    string `json:"rule"`
 	Listing string `json:"listing"`
@@ -49,38 +52,40 @@ type Reason struct {
 	Advice  Advice `json:"advice"`
 	Text    string `json:"text"`
 	TextZH  string `json:"textZh"`
-	// Subject is the index of the subject in Payment.Subjects. It is -1 if the reason is about no subject.
+	// Subject is an index into Payment.Subjects, or -1 if the reason concerns no particular
+	// subject.
 	Subject int `json:"subject"`
-	// Exit says how to appeal the listing. It is nil for a rule.
+	// Exit explains how to appeal the listing. It is nil for a rule.
 	Exit *Exit `json:"exit"`
 }
 
-// Exit says how a listed subject can appeal its listing, in English and Chinese. If the reporter has written a text
-// itself, both languages have that text. Nodes of older versions leave the Chinese texts empty.
+// Exit explains how to appeal a listing, in English and Chinese. Custom text from the reporting
+// institution appears untranslated in both fields. Older nodes leave the Chinese fields empty.
 type Exit struct {
 	Steps   string `json:"how"`
 	Papers  string `json:"papers"`
-	Contact string `json:"whom"` // the institution to ask
-	Days    int    `json:"days"` // number of days in which the appeal is answered
+	Contact string `json:"whom"` // the institution to appeal to
+	Days    int    `json:"days"` // deadline for answering the appeal
 
 	StepsZH   string `json:"howZh"`
 	PapersZH  string `json:"papersZh"`
 	ContactZH string `json:"whomZh"`
 }
 
-// Authorize reports whether you can authorize the payment without a condition: the advice is Allow or Observe, and
-// the answer is not stale. Read Unenforced first, because Authorize ignores it. If your institution wants to
-// authorize payments with stale answers too (stale.advice is observe), compare Advice instead.
+// Authorize reports whether the payment can be authorized unconditionally: the advice is Allow or
+// Observe, and the answer is not stale. It ignores Unenforced, so test that field first. To accept
+// stale answers too, inspect Advice directly.
 func (a Answer) Authorize() bool { return (a.Advice == Allow || a.Advice == Observe) && !a.Stale }
 
-// datedAnswer is an answer with the age of the node's data. Its JSON names are fields of a CheckResponse.
-type datedAnswer struct {
+// checkResponse is an Answer plus the age of the node's data, as encoded in the API's
+// CheckResponse.
+type checkResponse struct {
 	Answer
 	AgeMillis int64 `json:"ageMs,string"`
 }
 
-func (a *datedAnswer) read(text []byte) error {
-	err := json.Unmarshal(text, a)
+func (a *checkResponse) decode(data []byte) error {
+	err := json.Unmarshal(data, a)
 	if err == nil && (a.Advice == "" || a.Stale && a.Advice == Allow) {
 		return fmt.Errorf("advice: is %q, stale: %t", a.Advice, a.Stale)
 	}

@@ -16,61 +16,60 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Config names the nodes to ask, and the certificate to show them.
+// Config specifies the nodes to query and the client's credentials.
 type Config struct {
-	// Nodes are the addresses (listen.http, host:port) of nodes of your institution. The first one answers. The
-	// others replace it while it is down, slow, not ready or stale. If there is only one address, the network's
-	// records name the others. A program that may start while that node is down should give two addresses.
+	// Nodes are the host:port addresses (listen.http) of your institution's nodes. The client uses
+	// the first, and fails over to the others if it is down, slow, not ready or stale. Given only
+	// one address, the client discovers the others from that node. Give two addresses if the
+	// program may start while the first node is down.
 	Nodes []string
-	// CA, Certificate and Key are PEM files: the network's CA, and the certificate of this program with its
-	// key. Each new connection reads them again if they have changed.
+	// CA, Certificate and Key are paths of PEM files: the network's CA, and this program's
+	// certificate and key. Changed files are reloaded for each new connection.
 	CA, Certificate, Key string
-	// Institution is your institution's name. It is needed only if the certificate does not have it, because your
-	// institution's own CA has issued the certificate.
+	// Institution is your institution's name. It is needed only if the certificate lacks the name
+	// because it was issued by your own CA.
 	Institution string
 
-	// nodesFile is the path of a file. It keeps the addresses that were last read from the network's records for the
-	// next start. If the path is empty, they are not saved.
+	// nodesFile caches discovered addresses across restarts. Empty disables the cache.
 	nodesFile string
-	// dial opens a connection to an address. If it is nil, New sets a dialer of package net.
+	// dial opens a connection. Nil means a net.Dialer.
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 const (
-	// requestTimeout is the time limit of a request. The caller's context can set a shorter one.
+	// requestTimeout bounds a whole request, including retries.
 	requestTimeout = 2 * time.Second
-	// nodeTimeout is the time after which a node counts as failed and the next one is asked.
+	// nodeTimeout is how long to wait for one node before trying the next.
 	nodeTimeout = 500 * time.Millisecond
-	// downTimeout is the time limit for each node while all nodes are known to be down. A node that works again
-	// answers sooner. Without this limit, each payment would wait for nodes that accept a connection and do not
-	// answer.
+	// downTimeout replaces nodeTimeout while all nodes are known to be down, so that payments do
+	// not queue up behind hung nodes. A recovered node answers well within it.
 	downTimeout = 100 * time.Millisecond
-	// shortestPause and longestPause limit the pause between two rounds in which all nodes have failed.
-	shortestPause, longestPause = 5 * time.Millisecond, 250 * time.Millisecond
-	// maxNodes is the largest number of nodes that the client uses if it finds nodes in the network's records.
+	// minBackoff and maxBackoff bound the pause before retrying after all nodes have failed.
+	minBackoff, maxBackoff = 5 * time.Millisecond, 250 * time.Millisecond
+	// maxNodes limits the number of nodes in use after discovery.
 	maxNodes = 3
 )
 
 var (
-	// ErrNoAnswer is wrapped by the error of a request that no node has answered in time. Other errors mean that the
-	// request is invalid, or that the nodes do not accept it from this certificate. They are returned at once.
+	// ErrNoAnswer is wrapped by the error returned when no node answers in time. Other errors, such
+	// as an invalid or unauthorized request, are returned without retrying.
 	ErrNoAnswer error = bilingual.Errorf("没有节点作出应答", "no node has answered")
-	// ErrClosed is the error of a request after [Client.Close].
+	// ErrClosed is returned for requests made after [Client.Close].
 	ErrClosed = errors.New("ask: the client was closed")
 )
 
-// Client asks the nodes of one institution. Any number of goroutines can use it at the same time.
+// Client queries the nodes of one institution. It is safe for concurrent use.
 type Client struct {
 	config       Config
 	files        *identity.OwnFiles
-	institutions []string // the only element is the institution's name
+	institutions []string // always exactly one name
 	nodes        atomic.Pointer[[]*node]
 
 	ctx      context.Context
 	cancel   context.CancelFunc
-	mu       sync.Mutex // guards closed
+	mu       sync.Mutex // guards isClosed
 	isClosed bool
-	group    sync.WaitGroup // goroutines that Close waits for
+	wg       sync.WaitGroup // goroutines that Close waits for
 }
 
 // New returns a client for the given nodes. [Open] reads them from a profile instead.
@@ -92,7 +91,7 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	institution, err := institutionOf(files, config.Institution)
+	institution, err := institutionName(files, config.Institution)
 	if err != nil {
 		return nil, err
 	}
@@ -105,14 +104,14 @@ func New(config Config) (*Client, error) {
 	c.nodes.Store(&[]*node{})
 	c.setNodes(slices.Concat(config.Nodes, readSavedAddresses(config.nodesFile)))
 	if len(config.Nodes) == 1 {
-		c.startGoroutine(c.findOtherNodes)
+		c.startGoroutine(c.discoverNodes)
 	}
 	return c, nil
 }
 
-// institutionOf returns the name of the institution whose nodes the client asks. The configured name is needed only
-// if the certificate has none, and it must not contradict the certificate.
-func institutionOf(files *identity.OwnFiles, configured string) (string, error) {
+// institutionName returns the institution named in the certificate, or the configured name if the
+// certificate has none. It is an error for the two to differ.
+func institutionName(files *identity.OwnFiles, configured string) (string, error) {
 	id, _ := identity.FromCertificate(files.Current().Certificate.Leaf)
 	switch {
 	case id.Institution == "" && configured == "":
@@ -126,19 +125,19 @@ func institutionOf(files *identity.OwnFiles, configured string) (string, error) 
 	return id.Institution, nil
 }
 
-// Close ends all connections. Waiting requests get an error.
+// Close closes all connections. Pending requests fail.
 func (c *Client) Close() {
 	c.mu.Lock()
 	c.isClosed = true
 	c.mu.Unlock()
 	c.cancel()
-	c.group.Wait()
+	c.wg.Wait()
 	for _, n := range *c.nodes.Load() {
 		n.transport.CloseIdleConnections()
 	}
 }
 
-// Nodes returns the addresses of the nodes that are asked.
+// Nodes returns the addresses of the nodes in use.
 func (c *Client) Nodes() (addresses []string) {
 	for _, n := range *c.nodes.Load() {
 		addresses = append(addresses, n.address)
@@ -147,15 +146,15 @@ func (c *Client) Nodes() (addresses []string) {
 }
 
 // startGoroutine starts a goroutine that Close waits for.
-func (c *Client) startGoroutine(work func()) {
+func (c *Client) startGoroutine(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.isClosed {
-		c.group.Go(work)
+		c.wg.Go(fn)
 	}
 }
 
-// setNodes replaces the list of nodes, and connects to them before the first request.
+// setNodes replaces the list of nodes and starts connecting to them in the background.
 func (c *Client) setNodes(addresses []string) {
 	oldNodes, nodes := *c.nodes.Load(), []*node{}
 	for _, address := range addresses {
@@ -180,13 +179,13 @@ func (c *Client) setNodes(addresses []string) {
 	}
 }
 
-// findOtherNodes reads the addresses of the institution's other nodes from the network's records, as soon as a node
-// returns the records. The other nodes are asked while the configured node does not answer.
-func (c *Client) findOtherNodes() {
-	for wait := shortestPause; ; wait = min(2*wait, requestTimeout) {
+// discoverNodes fetches the addresses of the institution's other nodes for failover. It retries
+// until a node responds.
+func (c *Client) discoverNodes() {
+	for wait := minBackoff; ; wait = min(2*wait, requestTimeout) {
 		canRetry := false
 		for _, n := range c.nodesInOrder() {
-			addresses, err := n.readRecordedNodes(c.ctx, c.institutions[0])
+			addresses, err := n.fetchNodeAddresses(c.ctx, c.institutions[0])
 			if err == nil {
 				first := c.config.Nodes[0]
 				addresses = slices.DeleteFunc(addresses, func(address string) bool { return address == first })
@@ -195,28 +194,29 @@ func (c *Client) findOtherNodes() {
 				saveAddresses(c.config.nodesFile, addresses)
 				return
 			}
-			_, isNodeFault := errors.AsType[*fault](err)
-			canRetry = canRetry || isNodeFault
+			_, isNodeErr := errors.AsType[*nodeError](err)
+			canRetry = canRetry || isNodeErr
 		}
-		if !canRetry || !waitAtLeast(c.ctx, wait) {
+		if !canRetry || !sleepWithJitter(c.ctx, wait) {
 			return
 		}
 	}
 }
 
-// Check asks whether a payment may go on. It waits until ctx ends, but for two seconds at most. If one node does not
-// answer within half a second, or within its share of the time, it asks the next one. While all nodes are known to be
-// down, it tries each node once, for a tenth of a second, and does not wait until a node is back. If there is no
-// answer, do not authorize, but verify the payer as for [StepUp].
+// Check asks whether a payment may proceed. It returns when ctx is done, or after two seconds at
+// the latest. Each node gets up to half a second before Check tries the next. While all nodes are
+// known to be down, Check fails fast, allowing a tenth of a second per node and not retrying.
+//
+// If Check returns an error, do not authorize. Verify the payer as for [StepUp].
 func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
-	question, err := p.encode()
+	request, err := p.encode()
 	if err != nil {
 		return Answer{}, err
 	}
-	var best *datedAnswer
-	err = c.ask(ctx, "Checks/Check", question, func(text []byte) (fresh bool, err error) {
-		answer := &datedAnswer{}
-		if err := answer.read(text); err != nil {
+	var best *checkResponse
+	err = c.send(ctx, "Checks/Check", request, func(body []byte) (fresh bool, err error) {
+		answer := &checkResponse{}
+		if err := answer.decode(body); err != nil {
 			return false, err
 		}
 		if best == nil || !answer.Stale || answer.AgeMillis < best.AgeMillis {
@@ -230,28 +230,29 @@ func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
 	return best.Answer, nil
 }
 
-// Call sends a request of another method to the same nodes, such as Decisions/ReportOutcomes (which reports how
-// payments ended), and reads the response. Both have the JSON form that the node describes at /openapi.json. A
-// request may reach two nodes, or one node twice.
+// Call invokes any other API method, such as Decisions/ReportOutcomes. The request and response use
+// the JSON schema that the node serves at /openapi.json. Because of retries, a request may be
+// delivered more than once.
 func (c *Client) Call(ctx context.Context, method string, request, response any) error {
-	text, err := json.Marshal(request)
+	body, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
 	var answer json.RawMessage
-	err = c.ask(ctx, method, text, func(text []byte) (bool, error) { return true, json.Unmarshal(text, &answer) })
+	err = c.send(ctx, method, body, func(body []byte) (bool, error) { return true, json.Unmarshal(body, &answer) })
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(answer, response)
 }
 
-// answerReader reads the text of an answer. Fresh is true if no other node has to be asked for a newer answer.
-type answerReader func(text []byte) (fresh bool, err error)
+// responseHandler processes a response body. It returns fresh == false if the response is stale and
+// another node should be tried.
+type responseHandler func(body []byte) (fresh bool, err error)
 
-// ask sends a request to the nodes in turn, and begins again after the last one, until a node has returned a fresh
-// answer or the time is over.
-func (c *Client) ask(ctx context.Context, method string, request []byte, read answerReader) error {
+// send tries the nodes in turn, with backoff between rounds, until a round succeeds or time runs
+// out.
+func (c *Client) send(ctx context.Context, method string, request []byte, handle responseHandler) error {
 	if c.ctx.Err() != nil {
 		return ErrClosed
 	}
@@ -263,19 +264,19 @@ func (c *Client) ask(ctx context.Context, method string, request []byte, read an
 	defer context.AfterFunc(c.ctx, cancel)()
 	deadline, _ := ctx.Deadline()
 	nodes := *c.nodes.Load()
-	allDown := !slices.ContainsFunc(nodes, func(n *node) bool { return n.state.Load() != silent })
+	allDown := !slices.ContainsFunc(nodes, func(n *node) bool { return n.state.Load() != unreachable })
 	if allDown {
 		var cancelEarly context.CancelFunc
 		ctx, cancelEarly = context.WithTimeout(ctx, time.Duration(len(nodes))*downTimeout)
 		defer cancelEarly()
 	}
-	for wait := shortestPause; ; wait = min(2*wait, longestPause) {
-		err := c.askEachNode(ctx, method, request, read)
+	for wait := minBackoff; ; wait = min(2*wait, maxBackoff) {
+		err := c.tryEachNode(ctx, method, request, handle)
 		if err == nil {
 			return nil
 		}
 		noAnswer, canRetry := errors.AsType[*noAnswerError](err)
-		canRetry = canRetry && !allDown && noAnswer.retryAfter() != noRetry && noAnswer.retryAfter() < time.Until(deadline) && waitAtLeast(ctx, max(wait, noAnswer.retryAfter()))
+		canRetry = canRetry && !allDown && noAnswer.retryAfter() != noRetry && noAnswer.retryAfter() < time.Until(deadline) && sleepWithJitter(ctx, max(wait, noAnswer.retryAfter()))
 		switch {
 		case c.ctx.Err() != nil:
 			return ErrClosed
@@ -287,16 +288,16 @@ func (c *Client) ask(ctx context.Context, method string, request []byte, read an
 	}
 }
 
-// askEachNode asks each node once. It stops at the first fresh answer. It also succeeds if there are only stale
-// answers.
-func (c *Client) askEachNode(ctx context.Context, method string, request []byte, read answerReader) error {
+// tryEachNode sends the request to each node once, stopping at the first fresh answer. It also
+// succeeds if all answers are stale.
+func (c *Client) tryEachNode(ctx context.Context, method string, request []byte, handle responseHandler) error {
 	hasAnswer, noAnswer := false, &noAnswerError{}
 	nodes := c.nodesInOrder()
 	for i, n := range nodes {
 		if hasAnswer && n.state.Load() != ready {
 			continue // its answer would be stale too
 		}
-		fresh, err := n.ask(ctx, len(nodes)-i-1, method, request, read)
+		fresh, err := n.send(ctx, len(nodes)-i-1, method, request, handle)
 		if fresh {
 			return nil
 		}
@@ -304,14 +305,14 @@ func (c *Client) askEachNode(ctx context.Context, method string, request []byte,
 		if err == nil {
 			hasAnswer = true
 		} else {
-			f, ok := errors.AsType[*fault](err)
+			nodeErr, ok := errors.AsType[*nodeError](err)
 			if !ok {
 				return err // the other nodes would refuse it too
 			}
-			noAnswer.faults, state = append(noAnswer.faults, f), f.state
+			noAnswer.nodeErrors, state = append(noAnswer.nodeErrors, nodeErr), nodeErr.state
 		}
 		if errors.Is(ctx.Err(), context.Canceled) {
-			break // the caller has given up, and the node may be fine
+			break // cancellation is not the node's fault
 		}
 		c.recordFailure(n, state)
 		if ctx.Err() != nil {
@@ -324,13 +325,14 @@ func (c *Client) askEachNode(ctx context.Context, method string, request []byte,
 	return noAnswer
 }
 
-// nodeShare returns the time limit for the next node. The given number of nodes share the time until the deadline.
-func nodeShare(ctx context.Context, nodes int) time.Duration {
+// timeoutPerNode divides the remaining time among the given number of nodes, up to nodeTimeout
+// each.
+func timeoutPerNode(ctx context.Context, nodeCount int) time.Duration {
 	deadline, _ := ctx.Deadline()
-	return min(nodeTimeout, time.Until(deadline)/time.Duration(nodes))
+	return min(nodeTimeout, time.Until(deadline)/time.Duration(nodeCount))
 }
 
-// nodesInOrder returns the nodes that are ready before the others.
+// nodesInOrder returns the nodes sorted by state, with ready nodes first.
 func (c *Client) nodesInOrder() []*node {
 	nodes := *c.nodes.Load()
 	if !slices.ContainsFunc(nodes, func(n *node) bool { return n.state.Load() != ready }) {
@@ -341,7 +343,7 @@ func (c *Client) nodesInOrder() []*node {
 	return nodes
 }
 
-// recordFailure records why a node has failed, and moves it behind the others until it is ready again.
+// recordFailure demotes a failed node until it is ready again.
 func (c *Client) recordFailure(n *node, state int32) {
 	if state != ready {
 		n.setState(state)
@@ -349,28 +351,27 @@ func (c *Client) recordFailure(n *node, state int32) {
 	}
 }
 
-// watchNode asks a node again and again whether it is ready. It stops when the node is ready, or is no longer used.
+// watchNode polls a node in the background until it is ready or no longer in use.
 func (c *Client) watchNode(n *node) {
 	if n.isWatched.Swap(true) {
 		return
 	}
 	c.startGoroutine(func() {
-		for wait := shortestPause; ; wait = min(2*wait, time.Second) {
-			state := n.readState(c.ctx)
+		for wait := minBackoff; ; wait = min(2*wait, time.Second) {
+			state := n.probeState(c.ctx)
 			if state == ready {
-				n.isWatched.Store(false) // first, so that the next failure starts another watch
+				n.isWatched.Store(false) // before setState, so a new failure can start a watch
 			}
 			n.setState(state)
-			if state == ready || !slices.Contains(*c.nodes.Load(), n) || !waitAtLeast(c.ctx, wait) {
+			if state == ready || !slices.Contains(*c.nodes.Load(), n) || !sleepWithJitter(c.ctx, wait) {
 				return
 			}
 		}
 	})
 }
 
-// waitAtLeast waits for the given time, and for a random part of up to half of it. It returns false if the context
-// ends first.
-func waitAtLeast(ctx context.Context, wait time.Duration) bool {
+// sleepWithJitter sleeps for wait plus up to 50%. It returns false if ctx is done first.
+func sleepWithJitter(ctx context.Context, wait time.Duration) bool {
 	timer := time.NewTimer(wait + rand.N(wait/2))
 	defer timer.Stop()
 	select {

@@ -36,7 +36,8 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 	})
 }
 
-// An exit says how to appeal a listing, so rules have none. Nodes of older versions send it without Chinese texts.
+// Exit explains how to appeal a listing, so it is nil for rules. Older nodes omit the Chinese
+// fields.
 func TestReasonHasExitOfListing(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
@@ -83,7 +84,8 @@ func TestOnlyAllowAndObserveAuthorize(t *testing.T) {
 	}
 }
 
-// If another server has the address, it learns nothing, because the connection ends before the request is sent.
+// An impostor at the node's address learns nothing, because the handshake fails before the request
+// is sent.
 func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 	node := identity.Identity{Network: "net", Institution: "acme", Role: identity.RoleNode, Name: "n"}
 	for name, c := range map[string]struct {
@@ -104,9 +106,9 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 					t.Fatal("no CA")
 				}
 				n := network.addNode(ca, id)
-				answer, took, err := checkPayment(t.Context(), network.newClient(network.newConfig()))
-				if !errors.Is(err, ErrNoAnswer) || !strings.Contains(err.Error(), c.want) || answer.Authorize() || took != 0 {
-					t.Errorf("%+v, %v after %s; want %q at once", answer, err, took, c.want)
+				answer, elapsed, err := checkPayment(t.Context(), network.newClient(network.newConfig()))
+				if !errors.Is(err, ErrNoAnswer) || !strings.Contains(err.Error(), c.want) || answer.Authorize() || elapsed != 0 {
+					t.Errorf("%+v, %v after %s; want %q at once", answer, err, elapsed, c.want)
 				}
 				if chinese := bilingual.Chinese(err); !strings.HasPrefix(chinese, "没有节点作出应答：") || len(chinese) < 60 {
 					t.Errorf("in Chinese: %q", chinese)
@@ -119,24 +121,24 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 	}
 }
 
-func TestNextNodeAnswersForSilentNode(t *testing.T) {
+func TestNextNodeAnswersForUnresponsiveNode(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.net.Dark(hostName(0), true)
-		if answer, took, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || took != nodeTimeout {
-			t.Errorf("%+v, %v after %s", answer, err, took)
+		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != nodeTimeout {
+			t.Errorf("%+v, %v after %s", answer, err, elapsed)
 		}
-		for range 20 { // no other request waits for this node
-			if _, took, err := checkPayment(t.Context(), c); err != nil || took != 0 {
-				t.Errorf("%v after %s", err, took)
+		for range 20 { // later requests skip the unresponsive node
+			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed != 0 {
+				t.Errorf("%v after %s", err, elapsed)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
 		network.net.Dark(hostName(0), false)
 		time.Sleep(10 * time.Second)
 		oldCount := network.nodes[0].requestCount()
-		if _, took, err := checkPayment(t.Context(), c); err != nil || took != 0 || network.nodes[0].requestCount() != oldCount+1 {
-			t.Errorf("%v after %s; the first node is ready again, and was asked %d times", err, took, network.nodes[0].requestCount()-oldCount)
+		if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed != 0 || network.nodes[0].requestCount() != oldCount+1 {
+			t.Errorf("%v after %s; the first node is ready again, and was asked %d times", err, elapsed, network.nodes[0].requestCount()-oldCount)
 		}
 	})
 }
@@ -148,7 +150,7 @@ func TestOtherNodesComeFromNetworkRecords(t *testing.T) {
 		config.Nodes = config.Nodes[:1]
 		c := network.newClient(config)
 		if got := c.Nodes(); !slices.Equal(got, []string{"127.0.0.1:1", "127.0.0.1:3"}) {
-			t.Errorf("the client asks %q", got)
+			t.Errorf("got nodes %q", got)
 		}
 		network.nodes[0].setAnswer(503, `{"code":"unavailable","message":"it starts"}`, false)
 		if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || network.nodes[2].requestCount() != 1 {
@@ -163,8 +165,8 @@ func TestNodesShareShortTimeout(t *testing.T) {
 		network.net.Dark(hostName(0), true)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		if answer, took, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || took != 50*time.Millisecond {
-			t.Errorf("%+v, %v after %s", answer, err, took)
+		if answer, elapsed, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || elapsed != 50*time.Millisecond {
+			t.Errorf("%+v, %v after %s", answer, err, elapsed)
 		}
 	})
 }
@@ -175,7 +177,7 @@ func TestNextNodeAnswersForUnreadyNode(t *testing.T) {
 		answer string
 	}{
 		"a stale node":                  {0, staleAnswer},
-		"a node that starts":            {503, `{"code":"unavailable","message":"no network has been founded or joined"}`},
+		"a starting node":               {503, `{"code":"unavailable","message":"no network has been founded or joined"}`},
 		"a busy node":                   {429, `{"code":"resource_exhausted","message":"too many checks"}`},
 		"a website":                     {404, `<html>`},
 		"an empty answer":               {0, `{}`},
@@ -185,8 +187,8 @@ func TestNextNodeAnswersForUnreadyNode(t *testing.T) {
 			runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 				c := network.newClient(network.newConfig())
 				network.nodes[0].setAnswer(reply.status, reply.answer, false)
-				if answer, took, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || took != 0 {
-					t.Errorf("%+v, %v after %s", answer, err, took)
+				if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != 0 {
+					t.Errorf("%+v, %v after %s", answer, err, elapsed)
 				}
 			})
 		})
@@ -200,9 +202,9 @@ func TestStaleAnswerIsReturnedIfNoneIsFresh(t *testing.T) {
 		network.nodes[1].setAnswer(0, `{"advice":"deny","stale":true,"ageMs":"39000"}`, false)
 		network.net.Dark(hostName(2), true)
 		for _, wait := range []time.Duration{nodeTimeout, 0, 0} {
-			answer, took, err := checkPayment(t.Context(), c)
-			if err != nil || !answer.Stale || answer.Authorize() || took != wait {
-				t.Errorf("%+v, %v after %s; want an answer after %s", answer, err, took, wait)
+			answer, elapsed, err := checkPayment(t.Context(), c)
+			if err != nil || !answer.Stale || answer.Authorize() || elapsed != wait {
+				t.Errorf("%+v, %v after %s; want an answer after %s", answer, err, elapsed, wait)
 			}
 		}
 	})
@@ -213,21 +215,21 @@ func TestErrorIsReturnedWithinTimeout(t *testing.T) {
 		c := network.newClient(network.newConfig())
 		network.net.Dark(hostName(0), true)
 		network.net.Dark(hostName(1), true)
-		answer, took, err := checkPayment(t.Context(), c)
-		if !errors.Is(err, ErrNoAnswer) || answer.Authorize() || took != requestTimeout {
-			t.Errorf("%+v, %v after %s", answer, err, took)
+		answer, elapsed, err := checkPayment(t.Context(), c)
+		if !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed != requestTimeout {
+			t.Errorf("%+v, %v after %s", answer, err, elapsed)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(downTimeout/2, cancel)
-		if _, took, err := checkPayment(ctx, c); !errors.Is(err, context.Canceled) || took != downTimeout/2 {
-			t.Errorf("%v after %s", err, took)
+		if _, elapsed, err := checkPayment(ctx, c); !errors.Is(err, context.Canceled) || elapsed != downTimeout/2 {
+			t.Errorf("%v after %s", err, elapsed)
 		}
 		time.AfterFunc(downTimeout/2, c.Close)
-		if _, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || took != downTimeout/2 {
-			t.Errorf("%v after %s", err, took)
+		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || elapsed != downTimeout/2 {
+			t.Errorf("%v after %s", err, elapsed)
 		}
-		if _, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || took != 0 {
-			t.Errorf("%v after %s", err, took)
+		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || elapsed != 0 {
+			t.Errorf("%v after %s", err, elapsed)
 		}
 	})
 }
@@ -240,12 +242,12 @@ func TestRetryWaitsAsLongAsBusyNodeAsks(t *testing.T) {
 		}
 		setBusy("0.400s")
 		time.AfterFunc(100*time.Millisecond, func() { network.nodes[0].setAnswer(0, allowAnswer, true) })
-		if _, took, err := checkPayment(t.Context(), c); err != nil || took < 400*time.Millisecond || network.nodes[0].requestCount() != 2 {
-			t.Errorf("%v after %s, asked %d times", err, took, network.nodes[0].requestCount())
+		if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed < 400*time.Millisecond || network.nodes[0].requestCount() != 2 {
+			t.Errorf("%v after %s, asked %d times", err, elapsed, network.nodes[0].requestCount())
 		}
 		setBusy("20s")
-		if _, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || took != 0 {
-			t.Errorf("%v after %s", err, took)
+		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || elapsed != 0 {
+			t.Errorf("%v after %s", err, elapsed)
 		}
 	})
 }
@@ -258,18 +260,18 @@ func TestNoRequestWaitsWhileAllNodesAreDown(t *testing.T) {
 			network.net.Refuse(hostName(i))
 			network.net.Reset(hostName(i))
 		}
-		if _, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || took > requestTimeout {
-			t.Errorf("the first payment: %v after %s", err, took)
+		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || elapsed > requestTimeout {
+			t.Errorf("the first payment: %v after %s", err, elapsed)
 		}
 		for range 20 {
-			if answer, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || took != 0 {
-				t.Errorf("%+v, %v after %s", answer, err, took)
+			if answer, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed != 0 {
+				t.Errorf("%+v, %v after %s", answer, err, elapsed)
 			}
 		}
 	})
 }
 
-// Nodes that hang accept connections and do not answer.
+// A hung node accepts connections but never responds.
 func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
@@ -280,33 +282,33 @@ func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 			t.Errorf("the first payment: %v", err)
 		}
 		for range 20 {
-			if answer, took, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || took > 2*downTimeout {
-				t.Errorf("%+v, %v after %s", answer, err, took)
+			if answer, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed > 2*downTimeout {
+				t.Errorf("%+v, %v after %s", answer, err, elapsed)
 			}
 		}
 		for i := range network.nodes {
 			network.net.Dark(hostName(i), false)
 		}
-		time.Sleep(3 * time.Second) // fake time, in which the client notices that the nodes are back
+		time.Sleep(3 * time.Second) // fake time; lets the client notice the recovery
 		if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {
 			t.Errorf("after the nodes are back: %+v, %v", answer, err)
 		}
 	})
 }
 
-// Every node would refuse an invalid request. So the caller gets the error at once, in both languages.
+// Every node would reject an invalid request, so the error is returned immediately.
 func TestInvalidRequestIsNotRepeated(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.nodes[0].setAnswer(400, `{"code":"invalid_argument","message":"mcc: is wrong","details":[{"type":"google.rpc.BadRequest","debug":{"fieldViolations":[{"field":"mcc"}]}},`+
 			`{"type":"google.rpc.LocalizedMessage","debug":{"locale":"zh-CN","message":"mcc 有误"}}]}`, true)
-		_, took, err := checkPayment(t.Context(), c)
+		_, elapsed, err := checkPayment(t.Context(), c)
 		chinese, ok := errors.AsType[interface {
 			error
 			Chinese() string
 		}](err)
-		if errors.Is(err, ErrNoAnswer) || !ok || err.Error() != "mcc: is wrong" || chinese.Chinese() != "mcc 有误" || took != 0 || network.nodes[1].requestCount() != 0 {
-			t.Errorf("%v after %s; the other node was asked %d times", err, took, network.nodes[1].requestCount())
+		if errors.Is(err, ErrNoAnswer) || !ok || err.Error() != "mcc: is wrong" || chinese.Chinese() != "mcc 有误" || elapsed != 0 || network.nodes[1].requestCount() != 0 {
+			t.Errorf("%v after %s; the other node was asked %d times", err, elapsed, network.nodes[1].requestCount())
 		}
 		if _, err := c.Check(t.Context(), Payment{Currency: "\xff"}); err == nil || !strings.HasPrefix(err.Error(), "currency: ") || network.nodes[0].requestCount() != 1 {
 			t.Errorf("%v; the payment was sent", err)
@@ -319,14 +321,13 @@ func TestRenewedCertificateIsUsedWithoutRestart(t *testing.T) {
 		config := network.newConfig()
 		c := network.newClient(config)
 		network.issueCertificate(config, time.Now())
-		// The new file can have the size and the time of the old one, so that the client would not notice the new
-		// file.
+		// Change the modification time, or the client might not notice that the file was replaced.
 		if err := os.Chtimes(config.Certificate, time.Time{}, time.Now().Add(time.Hour)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * idleTimeout)
 		if _, _, err := checkPayment(t.Context(), c); err != nil || len(network.nodes[0].callerCerts) != 2 {
-			t.Errorf("%v; the client has shown %d certificates", err, len(network.nodes[0].callerCerts))
+			t.Errorf("%v; the node saw %d certificates, want 2", err, len(network.nodes[0].callerCerts))
 		}
 	})
 }
@@ -336,8 +337,8 @@ func TestRequestSurvivesClosedConnection(t *testing.T) {
 		c := network.newClient(network.newConfig())
 		for range 3 {
 			network.net.Reset(hostName(0))
-			if _, took, err := checkPayment(t.Context(), c); err != nil || took > 2*longestPause {
-				t.Errorf("%v after %s", err, took)
+			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed > 2*maxBackoff {
+				t.Errorf("%v after %s", err, elapsed)
 			}
 		}
 	})
@@ -346,15 +347,15 @@ func TestRequestSurvivesClosedConnection(t *testing.T) {
 func TestGoroutinesShareConnections(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
-		var group sync.WaitGroup
+		var wg sync.WaitGroup
 		for range 500 {
-			group.Go(func() {
+			wg.Go(func() {
 				if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {
 					t.Errorf("%+v, %v", answer, err)
 				}
 			})
 		}
-		group.Wait()
+		wg.Wait()
 		synctest.Wait()
 		if network.nodes[0].requestCount() != 500 {
 			t.Errorf("the node was asked %d times", network.nodes[0].requestCount())
@@ -362,38 +363,38 @@ func TestGoroutinesShareConnections(t *testing.T) {
 	})
 }
 
-// A node that answers 1,000 checks a second does not count as down if 1,000 checks come at once.
+// A burst of 1,000 checks must not mark a node as down if it can handle 1,000 checks a second.
 func TestBurstOfRequestsIsAnswered(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].delay = time.Millisecond
 		c := network.newClient(network.newConfig())
-		var group sync.WaitGroup
+		var wg sync.WaitGroup
 		for range 1000 {
-			group.Go(func() {
+			wg.Go(func() {
 				if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {
 					t.Errorf("%+v, %v", answer, err)
 				}
 			})
 		}
-		group.Wait()
+		wg.Wait()
 	})
 }
 
-// A caller whose time is too short gets an error. The node is still the first to be asked next time.
-func TestShortTimeoutDoesNotMarkNodeSilent(t *testing.T) {
+// A request with too short a deadline fails, but must not demote the node.
+func TestShortTimeoutDoesNotDemoteNode(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].delay = 50 * time.Millisecond
 		c := network.newClient(network.newConfig())
 		expiredCtx, cancel := context.WithTimeout(t.Context(), 0)
 		defer cancel()
 		if _, err := c.Check(expiredCtx, Payment{Subjects: []Subject{Payer("phone", "1")}}); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("without any time: %v", err)
+			t.Errorf("expired context: %v", err)
 		}
 		shortCtx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer cancel()
 		_, _, _ = checkPayment(shortCtx, c)
 		if firstNode := c.nodesInOrder()[0]; firstNode.address != network.nodes[0].address || firstNode.state.Load() != ready {
-			t.Errorf("%s is the first, in state %d", firstNode.address, firstNode.state.Load())
+			t.Errorf("first node is %s in state %d, want the configured node, ready", firstNode.address, firstNode.state.Load())
 		}
 		time.Sleep(time.Second) // until the node has answered
 	})
@@ -402,20 +403,20 @@ func TestShortTimeoutDoesNotMarkNodeSilent(t *testing.T) {
 func TestNodesAreCalledWithoutWebProxy(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		if (*network.newClient(network.newConfig()).nodes.Load())[0].transport.Proxy != nil {
-			t.Error("questions would go through HTTPS_PROXY")
+			t.Error("requests would go through HTTPS_PROXY")
 		}
 	})
 }
 
-// deafConn is a connection that drops all written data if a loss was simulated after it was opened.
-type deafConn struct {
+// lossyConn discards all writes once an outage is simulated after it was opened.
+type lossyConn struct {
 	net.Conn
-	losses       *atomic.Int32 // number of simulated losses so far
-	lossesBefore int32         // the same number when the connection was opened
+	outages       *atomic.Int32 // outages simulated so far
+	outagesAtOpen int32         // value of outages when the connection was opened
 }
 
-func (c *deafConn) Write(data []byte) (int, error) {
-	if c.losses.Load() > c.lossesBefore {
+func (c *lossyConn) Write(data []byte) (int, error) {
+	if c.outages.Load() > c.outagesAtOpen {
 		return len(data), nil
 	}
 	return c.Conn.Write(data)
@@ -425,24 +426,24 @@ func (c *deafConn) Write(data []byte) (int, error) {
 func TestSilentlyDroppedConnectionIsReplaced(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		config := network.newConfig()
-		dialNetwork, losses := config.dial, new(atomic.Int32)
+		dialNetwork, outages := config.dial, new(atomic.Int32)
 		config.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialNetwork(ctx, network, address)
-			return &deafConn{conn, losses, losses.Load()}, err
+			return &lossyConn{conn, outages, outages.Load()}, err
 		}
 		c := network.newClient(config)
-		var group sync.WaitGroup
+		var wg sync.WaitGroup
 		for range 50 { // opens many connections
-			group.Go(func() { _, _, _ = checkPayment(t.Context(), c) })
+			wg.Go(func() { _, _, _ = checkPayment(t.Context(), c) })
 		}
-		group.Wait()
-		losses.Add(1)
-		if answer, took, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || took > 2*nodeTimeout+longestPause {
-			t.Errorf("%+v, %v after %s", answer, err, took)
+		wg.Wait()
+		outages.Add(1)
+		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed > 2*nodeTimeout+maxBackoff {
+			t.Errorf("%+v, %v after %s", answer, err, elapsed)
 		}
 		for range 50 {
-			if _, took, err := checkPayment(t.Context(), c); err != nil || took > longestPause {
-				t.Errorf("%v after %s", err, took)
+			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed > maxBackoff {
+				t.Errorf("%v after %s", err, elapsed)
 			}
 		}
 	})

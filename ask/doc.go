@@ -1,5 +1,5 @@
-// Package ask asks a node of your institution whether a payment may go on. It is for payment systems: a program
-// that imports it needs three further modules, and neither gRPC nor the rule engine.
+// Package ask lets a payment system ask its institution's risknet node whether a payment may
+// proceed. It depends on only three other modules, and not on gRPC or the rule engine.
 //
 //	node, err := ask.Open("profile.yaml")
 //	answer, err := node.Check(ctx, ask.Payment{
@@ -15,8 +15,9 @@
 //		// verify the payer, or do what answer.Advice says
 //	}
 //
-// A request has the identifiers in plain text, and the node makes tokens (keyed hashes) of them. So this program
-// sends a request only after the node has shown a certificate of the same institution. An institution without a node
-// of its own uses package client, which makes the tokens itself. Package client is also faster, if a program makes
-// more than some thousand checks a second.
+// Requests carry identifiers in plain text, and the node converts them to keyed hashes. The client
+// therefore sends a request only to a node whose certificate belongs to the same institution.
+//
+// An institution that runs no node must use package client, which hashes identifiers locally.
+// Package client is also faster above a few thousand checks a second.
 package ask

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// People copy the example in the package comment. Without the first case of its switch, a program would enforce the
-// answers of an institution that is not live.
+// People copy the example in the package comment. It must test Unenforced first, or their programs
+// would enforce answers before going live.
 func TestPackageExampleReadsUnenforcedFirst(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(packageDir, "doc.go"))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/ask"
 )
 
-// A payment system asks before it authorizes, and follows the advice.
+// A payment system checks a payment before authorizing it, and follows the advice.
 func Example() {
 	node, err := ask.Open("profile.yaml") // once, for all goroutines
 	if err != nil {
@@ -17,11 +17,11 @@ func Example() {
 	}
 	defer node.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second) // as long as an authorization can wait
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second) // the authorization deadline
 	defer cancel()
 	answer, err := node.Check(ctx, ask.Payment{
 		TransactionID: "T-1",
-		Amount:        9900, // in fen
+		Amount:        9900, // in minor units: 99.00 yuan
 		Currency:      "CNY",
 		Subjects: []ask.Subject{
 			ask.Payee("merchant", "0102/4711"),
@@ -29,7 +29,7 @@ func Example() {
 		},
 	})
 	if err != nil {
-		log.Print(err) // then the answer has no advice
+		log.Print(err) // answer.Advice is empty; handled below
 	}
 	if answer.Unenforced {
 		fmt.Println("T-1: your old system decides; the advice was", answer.Advice)
@@ -42,7 +42,7 @@ func Example() {
 		fmt.Println("T-1: authorized with a condition:", answer.Advice)
 	case ask.Deny:
 		fmt.Println("T-1: refused, decision", answer.DecisionID)
-	default: // StepUp, no answer, and whatever a newer node may advise
+	default: // StepUp, no answer, or an unknown advice
 		fmt.Println("T-1: the payer has to be verified")
 	}
 	// Output: T-1: authorized

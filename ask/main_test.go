@@ -15,11 +15,10 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// packageDir is the directory of this package.
+// packageDir is the source directory. The tests run in a temporary directory.
 var packageDir string
 
-// TestMain runs the tests in a directory with a profile.yaml, because the example in example_test.go opens this file.
-// It also starts the node that the profile names.
+// TestMain sets up the profile.yaml and the node that the package example needs.
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "ask")
 	if err == nil {
@@ -39,7 +38,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// startExampleNode writes the profile, and starts a node that allows each payment.
+// startExampleNode writes the profile and starts a node that allows every payment.
 func startExampleNode() error {
 	ca, err := identity.NewAuthority("net", time.Now())
 	if err != nil {

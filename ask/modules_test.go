@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// maxModules is the largest number of further modules that a program needs for this package.
+// maxModules limits the third-party modules that this package depends on.
 const maxModules = 3
 
 func TestPackageNeedsFewModules(t *testing.T) {

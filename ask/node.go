@@ -18,47 +18,44 @@ import (
 )
 
 const (
-	// maxConnections is the largest number of connections to one node. A node allows 512 for each certificate
+	// maxConnections limits the connections to one node. A node allows 512 per certificate
 	// (limits.connections_each).
 	maxConnections = 64
-	// maxHandshakes is the largest number of handshakes with one node at the same time. If many requests come
-	// at once, a few connections are enough, because they are soon free again. Hundreds of handshakes would
-	// keep both machines busy.
+	// maxHandshakes limits concurrent TLS handshakes with one node. During a burst, reusing a few
+	// connections is cheaper for both sides than opening hundreds.
 	maxHandshakes = 4
-	// minFairTimeout is the shortest time limit after which a node counts as silent. If a node does not answer
-	// within a shorter limit, it may still be working.
+	// minFairTimeout is the shortest timeout that marks a node as unreachable. Missing a shorter
+	// deadline says little about the node's health.
 	minFairTimeout = 100 * time.Millisecond
-	// connectTimeout is the time limit of one attempt to connect. The attempt continues after the end of the
-	// request that began it.
+	// connectTimeout bounds one connection attempt, which may outlive the request that started it.
 	connectTimeout = 3 * time.Second
-	// idleTimeout is the time after which an idle connection is closed. It is shorter than a node's own limit.
-	idleTimeout = time.Minute
-	// maxAnswerBytes is the maximum size of one answer.
+	// idleTimeout is when we close an idle connection. It is shorter than the node's idle timeout.
+	idleTimeout    = time.Minute
 	maxAnswerBytes = 16 << 20
 )
 
-// node is one node and the open connections to it.
+// node holds the connections to one server, and its health.
 type node struct {
 	client         *Client
 	address        string
 	transport      *http.Transport
-	openRequests   chan struct{} // has an element for each open request to the node
-	openHandshakes chan struct{} // has an element for each handshake that is under way
+	openRequests   chan struct{} // semaphore for requests in flight
+	openHandshakes chan struct{} // semaphore for handshakes in progress
 	state          atomic.Int32
-	isWatched      atomic.Bool // a goroutine waits until the node is ready
+	isWatched      atomic.Bool // watchNode is polling this node
 }
 
-// The states of a node. Requests go first to nodes that are ready, and last to silent nodes.
+// Node states, in order of preference.
 const (
-	ready   int32 = iota // also the state of a node that was not asked yet
-	unready              // the node answers, but is starting, or its data is old
-	silent               // the node does not answer, or is no node of the institution
+	ready       int32 = iota // healthy, or not contacted yet
+	unready                  // responds, but is starting or stale
+	unreachable              // does not respond, or fails authentication
 )
 
-// setState records the state. When a node becomes silent, its idle connections are closed, because they may be
-// dead.
+// setState records the state. When a node becomes unreachable, its idle connections are closed,
+// because they may be dead.
 func (n *node) setState(state int32) {
-	if n.state.Swap(state) != silent && state == silent {
+	if n.state.Swap(state) != unreachable && state == unreachable {
 		n.transport.CloseIdleConnections()
 	}
 }
@@ -86,7 +83,7 @@ func (n *node) dial(ctx context.Context, network, address string) (net.Conn, err
 		_ = raw.Close()
 		return nil, ctx.Err()
 	}
-	conn := tls.Client(raw, n.tls())
+	conn := tls.Client(raw, n.tlsConfig())
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
 		return nil, err
@@ -94,9 +91,9 @@ func (n *node) dial(ctx context.Context, network, address string) (net.Conn, err
 	return conn, nil
 }
 
-// tls returns the settings for one connection. The handshake fails before anything is sent, unless the other end is a
-// node of the institution.
-func (n *node) tls() *tls.Config {
+// tlsConfig returns the TLS configuration for one connection. The handshake succeeds only if the
+// peer is a node of our institution.
+func (n *node) tlsConfig() *tls.Config {
 	files := n.client.files
 	bundle := files.Current()
 	host, _, _ := net.SplitHostPort(n.address)
@@ -105,7 +102,7 @@ func (n *node) tls() *tls.Config {
 		GetClientCertificate: func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			certificate, err := files.GetCertificate(request)
 			if err != nil {
-				return nil, &fault{error: err, state: silent, retryAfter: noRetry}
+				return nil, &nodeError{error: err, state: unreachable, retryAfter: noRetry}
 			}
 			return certificate, nil
 		},
@@ -116,32 +113,33 @@ func (n *node) tls() *tls.Config {
 				err = identity.CheckInstitution(peer, n.client.institutions)
 			}
 			if err != nil {
-				return &fault{error: fmt.Errorf("%s: %w", n.address, err), state: silent, retryAfter: noRetry}
+				return &nodeError{error: fmt.Errorf("%s: %w", n.address, err), state: unreachable, retryAfter: noRetry}
 			}
 			return nil
 		}}
 }
 
-// ask sends one request to the node, and passes the response to read. Up to remainingNodes other nodes can be asked
-// after this one. The time that a request waits for a free connection does not count as the node's time.
-func (n *node) ask(ctx context.Context, remainingNodes int, method string, request []byte, read answerReader) (fresh bool, err error) {
+// send sends one request and passes the response to handle. It reserves time for the remainingNodes
+// that may be tried afterwards. Time spent waiting for a free connection does not count against the
+// node's timeout.
+func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (fresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err
 	}
 	defer func() { <-n.openRequests }()
-	timeout := nodeShare(ctx, remainingNodes+1)
+	timeout := timeoutPerNode(ctx, remainingNodes+1)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	text, err := n.call(ctx, http.MethodPost, "/risknet.v1."+method, request)
-	if f, ok := errors.AsType[*fault](err); ok && timeout < minFairTimeout && ctx.Err() != nil {
-		n.client.watchNode(n) // this finds out whether the node is silent
-		return false, &fault{error: f.error, state: ready, retryAfter: noRetry}
+	data, err := n.call(ctx, http.MethodPost, "/risknet.v1."+method, request)
+	if nodeErr, ok := errors.AsType[*nodeError](err); ok && timeout < minFairTimeout && ctx.Err() != nil {
+		n.client.watchNode(n) // inconclusive; probe the node in the background
+		return false, &nodeError{error: nodeErr.error, state: ready, retryAfter: noRetry}
 	}
 	if err != nil {
 		return false, err
 	}
-	if fresh, err = read(text); err != nil {
-		return false, &fault{error: bilingual.Errorf("%s 的应答无法读取（%v）：请核对 listen.http 地址",
+	if fresh, err = handle(data); err != nil {
+		return false, &nodeError{error: bilingual.Errorf("%s 的应答无法读取（%v）：请核对 listen.http 地址",
 			"the answer of %s cannot be read (%w); check that the address is the listen.http of a node", n.address, err), state: unready, retryAfter: noRetry}
 	}
 	return fresh, nil
@@ -154,43 +152,43 @@ func (n *node) waitForSlot(ctx context.Context, remainingNodes int) error {
 		return nil
 	default:
 	}
-	oldState, timer := n.state.Load(), time.NewTimer(nodeShare(ctx, remainingNodes+1))
+	oldState, timer := n.state.Load(), time.NewTimer(timeoutPerNode(ctx, remainingNodes+1))
 	defer timer.Stop()
 	select {
 	case n.openRequests <- struct{}{}:
-		if oldState == silent || n.state.Load() != silent {
+		if oldState == unreachable || n.state.Load() != unreachable {
 			return nil
 		}
-		<-n.openRequests // an earlier request has found the node silent
+		<-n.openRequests // the node became unreachable while we waited
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	return &fault{state: ready, error: bilingual.Errorf("向节点 %s 同时提出的查询过多", "too many questions at once for %s", n.address)}
+	return &nodeError{state: ready, error: bilingual.Errorf("向节点 %s 同时提出的查询过多", "too many questions at once for %s", n.address)}
 }
 
-// readState asks the node whether it is ready for requests.
-func (n *node) readState(ctx context.Context) (state int32) {
+// probeState queries the node's readiness endpoint.
+func (n *node) probeState(ctx context.Context) (state int32) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	_, err := n.call(ctx, http.MethodGet, "/readyz", nil)
-	if f, ok := errors.AsType[*fault](err); ok {
-		return f.state
+	if nodeErr, ok := errors.AsType[*nodeError](err); ok {
+		return nodeErr.state
 	}
 	return ready
 }
 
-// readRecordedNodes returns the addresses of the institution's nodes from the network's records.
-func (n *node) readRecordedNodes(ctx context.Context, institution string) (addresses []string, err error) {
+// fetchNodeAddresses returns the addresses of the institution's nodes from the network registry.
+func (n *node) fetchNodeAddresses(ctx context.Context, institution string) (addresses []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	text, err := n.call(ctx, http.MethodPost, "/risknet.v1.Registry/Network", []byte("{}"))
+	data, err := n.call(ctx, http.MethodPost, "/risknet.v1.Registry/Network", []byte("{}"))
 	if err != nil {
 		return nil, err
 	}
 	var network struct {
 		Nodes []struct{ Institution, HTTP string }
 	}
-	if err := json.Unmarshal(text, &network); err != nil {
+	if err := json.Unmarshal(data, &network); err != nil {
 		return nil, err
 	}
 	for _, record := range network.Nodes {
@@ -201,28 +199,30 @@ func (n *node) readRecordedNodes(ctx context.Context, institution string) (addre
 	return addresses, nil
 }
 
-// header is sent with each request. Because of the key Idempotency-Key, package http repeats a request if the node
-// has just closed the idle connection. Package http does not send the key, because it has no value.
-var header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {}}
+// requestHeader is sent with every request. The Idempotency-Key entry makes net/http retry a
+// request if the node has just closed the idle connection. The entry is empty, so it is not
+// transmitted.
+var requestHeader = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {}}
 
-// call sends one request. It follows no redirect, because the request holds identifiers.
+// call performs one HTTP request. It does not follow redirects, because the body contains
+// identifiers.
 func (n *node) call(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+n.address+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	request.Header = header
+	request.Header = requestHeader
 	response, err := n.transport.RoundTrip(request)
 	if err != nil {
-		return nil, n.explainNoAnswer(err)
+		return nil, n.transportError(err)
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
+	data, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
 	if err != nil {
-		return nil, n.explainNoAnswer(err)
+		return nil, n.transportError(err)
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, n.explainRefusal(response.StatusCode, text)
+		return nil, n.responseError(response.StatusCode, data)
 	}
-	return text, nil
+	return data, nil
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/testnet/sim"
 )
 
-// testNetwork has nodes of the institution acme. Its connections are in memory, and its time is fake.
+// testNetwork runs nodes of the institution "acme" with in-memory connections and fake time.
 type testNetwork struct {
 	t     *testing.T
 	ca    *identity.Authority
@@ -28,7 +28,7 @@ type testNetwork struct {
 	nodes []*testNode
 }
 
-// testNode answers each check with the same text.
+// testNode is a fake node that returns a canned response to every check.
 type testNode struct {
 	address string
 
@@ -36,11 +36,11 @@ type testNode struct {
 	status      int // HTTP status of answers; zero means 200
 	answer      string
 	ready       bool
-	otherAnswer string // the answer to all methods except checks
+	otherAnswer string // response to all other methods
 	requests    []string
 	callerCerts map[string]bool // serial numbers of the callers' certificates
-	delay       time.Duration   // time for each check; checks are answered one by one
-	busy        chan struct{}   // has an element while a check is answered
+	delay       time.Duration   // per check; checks are served one at a time
+	busy        chan struct{}   // semaphore that serialises checks
 }
 
 const allowAnswer = `{"advice":"allow","decisionId":"d1","responseCode":"00"}`
@@ -67,14 +67,14 @@ func runWithNodes(t *testing.T, nodes int, test func(*testing.T, *testNetwork)) 
 
 func hostName(i int) string { return fmt.Sprint("n", i+1) }
 
-// addNode starts a node with a certificate of a CA.
+// addNode starts a node with a certificate issued by ca.
 func (network *testNetwork) addNode(ca *identity.Authority, id identity.Identity) *testNode {
 	network.t.Helper()
 	n := newTestNode(fmt.Sprint("127.0.0.1:", len(network.nodes)+1))
 	listener, err := network.net.Listen(hostName(len(network.nodes)), n.address)
-	cert, key, issued := ca.Issue(id, []string{"127.0.0.1"}, time.Now())
-	pair, read := tls.X509KeyPair(cert, key)
-	if err := errors.Join(err, issued, read); err != nil {
+	cert, key, issueErr := ca.Issue(id, []string{"127.0.0.1"}, time.Now())
+	pair, parseErr := tls.X509KeyPair(cert, key)
+	if err := errors.Join(err, issueErr, parseErr); err != nil {
 		network.t.Fatal(err)
 	}
 	server := &http.Server{Handler: n, ErrorLog: log.New(io.Discard, "", 0)}
@@ -93,7 +93,7 @@ func (network *testNetwork) addNode(ca *identity.Authority, id identity.Identity
 }
 
 func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	text, _ := io.ReadAll(r.Body)
+	body, _ := io.ReadAll(r.Body)
 	if r.URL.Path == "/risknet.v1.Checks/Check" && n.delay > 0 {
 		n.busy <- struct{}{}
 		time.Sleep(n.delay)
@@ -108,7 +108,7 @@ func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			http.Error(w, "not ready: the view is 40s old", http.StatusServiceUnavailable)
 		}
 	case "/risknet.v1.Checks/Check":
-		n.requests = append(n.requests, string(text))
+		n.requests = append(n.requests, string(body))
 		if n.status != 0 {
 			w.Header().Set("Location", "https://127.0.0.1:2/risknet.v1.Checks/Check")
 			w.WriteHeader(n.status)
@@ -121,7 +121,6 @@ func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// setAnswer sets the answers of a node.
 func (n *testNode) setAnswer(status int, answer string, ready bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -134,7 +133,7 @@ func (n *testNode) requestCount() int {
 	return len(n.requests)
 }
 
-// newConfig returns the configuration for a program of acme that asks all nodes.
+// newConfig returns a client configuration that lists all nodes.
 func (network *testNetwork) newConfig() Config {
 	network.t.Helper()
 	dir := network.t.TempDir()
@@ -153,15 +152,15 @@ func (network *testNetwork) newConfig() Config {
 }
 
 // issueCertificate replaces the program's certificate.
-func (network *testNetwork) issueCertificate(c Config, at time.Time) {
+func (network *testNetwork) issueCertificate(c Config, now time.Time) {
 	network.t.Helper()
-	cert, key, err := network.ca.Issue(identity.Identity{Network: "net", Institution: "acme", Role: identity.RoleMember, Name: "till"}, nil, at)
+	cert, key, err := network.ca.Issue(identity.Identity{Network: "net", Institution: "acme", Role: identity.RoleMember, Name: "till"}, nil, now)
 	if err := errors.Join(err, os.WriteFile(c.Certificate, cert, 0o600), os.WriteFile(c.Key, key, 0o600)); err != nil {
 		network.t.Fatal(err)
 	}
 }
 
-// newClient returns a client that has already asked all nodes whether they are ready.
+// newClient returns a client whose initial readiness probes have finished.
 func (network *testNetwork) newClient(config Config) *Client {
 	network.t.Helper()
 	c, err := New(config)
@@ -173,9 +172,9 @@ func (network *testNetwork) newClient(config Config) *Client {
 	return c
 }
 
-// checkPayment checks one payment, and returns the answer and the time that it took.
+// checkPayment checks a sample payment and also returns the elapsed time.
 func checkPayment(ctx context.Context, c *Client) (Answer, time.Duration, error) {
-	begin := time.Now()
+	start := time.Now()
 	answer, err := c.Check(ctx, Payment{TransactionID: "T-1", Subjects: []Subject{Payee("merchant", "0102/4711")}})
-	return answer, time.Since(begin), err
+	return answer, time.Since(start), err
 }

@@ -26,7 +26,7 @@ import (
 const (
 	modulePath  = "github.com/risknet/risknet"
 	testVersion = "v0.1.0"
-	// maxProgramBytes is the largest size of the example's program without symbols.
+	// maxProgramBytes limits the size of the stripped example binary.
 	maxProgramBytes = 15e6
 )
 
@@ -50,7 +50,7 @@ func (o *outsideModule) run(dir string, command ...string) string {
 	return strings.TrimSpace(string(output))
 }
 
-// commitRepository commits the files of this repository to a new repository, and returns the commit.
+// commitRepository copies this source tree into a new Git repository and returns the commit hash.
 func (o *outsideModule) commitRepository(dir string) (commit string) {
 	o.t.Helper()
 	o.run(packageDir, "git", "init", "--quiet", dir)
@@ -60,7 +60,7 @@ func (o *outsideModule) commitRepository(dir string) (commit string) {
 	return o.run(dir, "git", "rev-parse", "HEAD")
 }
 
-// writeModuleProxy writes this module to a directory that GOPROXY can name as a module proxy.
+// writeModuleProxy publishes this module in a directory that can be used as GOPROXY.
 func (o *outsideModule) writeModuleProxy(dir, repository string) {
 	o.t.Helper()
 	files := filepath.Join(dir, modulePath, "@v")
@@ -94,8 +94,8 @@ func (o *outsideModule) buildProgram(name, version string) (file string) {
 	return filepath.Join(dir, "payments")
 }
 
-// A program in another module gets this package from a repository or a proxy. A node of a real network
-// answers it.
+// A program in another module fetches this package from Git or a module proxy, and queries a real
+// test network.
 func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 	network, err := testnet.NewLocal(await.Context(t), testnet.Options{Dir: t.TempDir(), Nodes: 2, Voters: 1, Rules: industry.Source, Now: time.Now()},
 		slog.New(slog.NewTextHandler(io.Discard, nil)))
@@ -108,7 +108,7 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 		}
 	}()
 	profile, err := os.ReadFile(network.Plan.Profiles["member-1"])
-	profileDir := filepath.Dir(network.Plan.Profiles["member-1"]) // the profile names files beside it
+	profileDir := filepath.Dir(network.Plan.Profiles["member-1"]) // the profile uses relative paths
 	if err := errors.Join(err, os.WriteFile(filepath.Join(profileDir, "profile.yaml"), profile, 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,8 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 	repository, proxyDir := filepath.Join(o.dir, "risknet.git"), filepath.Join(o.dir, "goproxy")
 	commit := o.commitRepository(repository)
 	o.writeModuleProxy(proxyDir, repository)
-	// Other modules come from this machine's cache if it has them. Go verified them when it downloaded them.
+	// Dependencies come from the local module cache if possible. Go verified them when it
+	// downloaded them.
 	ownEnv := []string{"GOMODCACHE=" + filepath.Join(o.dir, "modules"), "GOFLAGS=-trimpath -modcacherw", "GOWORK=off", "GOSUMDB=off"}
 	otherProxies := "file://" + cache + "/cache/download," + proxies
 	for name, c := range map[string]struct {

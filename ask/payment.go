@@ -7,39 +7,41 @@ import (
 	"unicode/utf8"
 )
 
-// Payment has the known fields of a payment, and its subjects, which are the identifiers of the payer and the payee.
-// Rules ignore a field that is left out. api/risknet/v1/check.proto describes the values of each field.
+// Payment describes a payment to be checked. Rules ignore fields that are left empty. See
+// api/risknet/v1/check.proto for the values of each field.
 type Payment struct {
-	// TransactionID is the number of the payment. If a payment is checked again, after a time-out or in its
-	// next phase, use the same number, so that it counts as one payment.
+	// TransactionID identifies the payment. Reuse it when you retry or check a later phase, so that
+	// the payment is counted only once.
 	TransactionID string `json:"transactionId,omitempty"`
-	// Time is when the payment was made. Leave it out while you authorize.
+	// Time is when the payment was made. Leave it zero during authorization.
 	Time time.Time `json:"-"`
 	// Amount is in minor units of the currency: 1 yuan is 100.
 	Amount int64 `json:"amount,omitempty"`
-	// AmountDecimal is the amount in the currency itself, such as "99.00". Set either Amount or AmountDecimal.
+	// AmountDecimal is the amount in major units, such as "99.00". Set either Amount or
+	// AmountDecimal.
 	AmountDecimal string `json:"amountDecimal,omitempty"`
 	// Currency is an ISO 4217 code, such as CNY.
 	Currency string `json:"currency,omitempty"`
 	// MCC is the merchant category code, four digits.
 	MCC string `json:"mcc,omitempty"`
-	// Channel is the way in which the payer pays, such as app or qr_static.
+	// Channel is the payment method, such as app or qr_static.
 	Channel string `json:"channel,omitempty"`
 	// Scene is domestic, inbound or outbound.
 	Scene string `json:"scene,omitempty"`
-	// Country is the country in which the payment is accepted. PayerCountry is the country of the payer's
-	// account. Both are codes of two letters (ISO 3166).
+	// Country is where the payment is accepted, and PayerCountry is where the payer's account is
+	// held. Both are two-letter ISO 3166 codes.
 	Country      string `json:"country,omitempty"`
 	PayerCountry string `json:"payerCountry,omitempty"`
-	// Phase is pre (before the authorization, the default), in or post.
+	// Phase is "pre" (the default), "in" or "post", for before, during or after the payment.
 	Phase string `json:"phase,omitempty"`
 	// Purpose is transaction_screening (the default), onboarding, aml or investigation.
 	Purpose string `json:"purpose,omitempty"`
 
 	// Subjects are all known identifiers of the payer and the payee.
 	Subjects []Subject `json:"-"`
-	// NoSubjects confirms that the payment has no identifiers. Otherwise a payment without subjects gets at
-	// least the advice that the rule set declares for errors.
+	// NoSubjects confirms that the payment has no identifiers. Without it, an empty Subjects is
+	// treated as an input error, and the advice is at least as strict as the rule set's advice for
+	// errors.
 	NoSubjects bool `json:"-"`
 }
 
@@ -50,40 +52,40 @@ type Subject struct {
 	Kind string `json:"kind"`
 	// Role is payer, payee or other (the default).
 	Role string `json:"role,omitempty"`
-	// Value is the identifier itself. If it is empty or cannot be read, the node still looks up the others. The
-	// answer then has a reason "input" for this subject, and at least the advice that the rule set declares for
-	// errors.
+	// Value is the identifier itself. If it is empty or invalid, the node still checks the other
+	// subjects. The answer then includes an "input" reason for this subject, and is at least as
+	// strict as the rule set's advice for errors.
 	Value string `json:"value,omitempty"`
 }
 
-// Payer is an identifier of the person or company that pays.
+// Payer returns a subject that identifies the paying party.
 func Payer(kind, value string) Subject { return Subject{Kind: kind, Role: "payer", Value: value} }
 
-// Payee is an identifier of the person or company that is paid.
+// Payee returns a subject that identifies the receiving party.
 func Payee(kind, value string) Subject { return Subject{Kind: kind, Role: "payee", Value: value} }
 
 // checkRequest is the JSON form of a CheckRequest.
 type checkRequest struct {
-	Payment    timedPayment `json:"payment"`
-	Subjects   []subject    `json:"subjects,omitempty"`
-	NoSubjects bool         `json:"noSubjects,omitempty"`
+	Payment    wirePayment   `json:"payment"`
+	Subjects   []wireSubject `json:"subjects,omitempty"`
+	NoSubjects bool          `json:"noSubjects,omitempty"`
 }
 
-// timedPayment is a payment with its time in the form of the API: milliseconds since 1970.
-type timedPayment struct {
+// wirePayment adds the time in Unix milliseconds, as the API expects.
+type wirePayment struct {
 	*Payment
 	TimeMillis int64 `json:"timeMs,omitempty"`
 }
 
-// subject is an identifier. If Unread is set, it has the reason why the identifier cannot be sent.
-type subject struct {
+// wireSubject is a Subject as sent. If the value cannot be sent, Unread holds the reason.
+type wireSubject struct {
 	Subject
 	Unread string `json:"unread,omitempty"`
 }
 
-// encode writes the request as JSON. Package json would replace bytes that are not UTF-8. So encode refuses such
-// bytes in the fields of the payment. It sends an identifier with such bytes without its value, because the node
-// would look up another identifier.
+// encode returns the request as JSON. encoding/json would silently replace invalid UTF-8, so encode
+// rejects it in payment fields. An identifier with invalid UTF-8 is sent without its value, or the
+// node would look up the wrong identifier.
 func (p *Payment) encode() ([]byte, error) {
 	for _, field := range []struct{ name, text string }{
 		{"transaction id", p.TransactionID}, {"amount", p.AmountDecimal}, {"currency", p.Currency}, {"mcc", p.MCC}, {"channel", p.Channel}, {"scene", p.Scene},
@@ -93,15 +95,15 @@ func (p *Payment) encode() ([]byte, error) {
 			return nil, fmt.Errorf("%s: %q is not UTF-8; convert it first", field.name, field.text)
 		}
 	}
-	q := checkRequest{Payment: timedPayment{Payment: p}, Subjects: make([]subject, len(p.Subjects)), NoSubjects: p.NoSubjects}
+	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects}
 	if !p.Time.IsZero() {
-		q.Payment.TimeMillis = p.Time.UnixMilli()
+		request.Payment.TimeMillis = p.Time.UnixMilli()
 	}
 	for i, s := range p.Subjects {
-		q.Subjects[i].Subject = s
+		request.Subjects[i].Subject = s
 		if !utf8.ValidString(s.Value) {
-			q.Subjects[i].Value, q.Subjects[i].Unread = "", "is not UTF-8"
+			request.Subjects[i].Value, request.Subjects[i].Unread = "", "is not UTF-8"
 		}
 	}
-	return json.Marshal(&q)
+	return json.Marshal(&request)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// profile has all keys of a client.Profile, so that a profile of the command line can be read. This package uses the
-// first five.
+// profile mirrors client.Profile, so that the command-line tool's profiles can be parsed. This
+// package uses only the first five fields.
 type profile struct {
 	HTTP        string `yaml:"http"`
 	CA          string `yaml:"ca"`
@@ -29,13 +29,13 @@ type profile struct {
 	Network       string   `yaml:"network"`
 }
 
-// Open reads a profile of the command line, and asks the node at its http address. While that node does not answer,
-// other nodes of the institution do. Their addresses come from the network's records. Open saves them in a file
-// beside the profile (profile.yaml.nodes), so that a program can also start while the node is down. If the program
-// has no right to write that file, or if the node can be down at the very first start, use [New] with the addresses
-// of two nodes.
+// Open returns a client for the node at the http address in a command-line profile. It does not
+// wait for a connection. The caller must call [Client.Close].
 //
-// Open does not wait for a node. The caller ends the client with [Client.Close].
+// The client discovers the institution's other nodes and fails over to them. It caches their
+// addresses next to the profile, in profile.yaml.nodes, so that the program can restart while the
+// first node is down. If that file is not writable, or the node may be down on the very first
+// start, use [New] with two addresses.
 func Open(path string) (*Client, error) {
 	config, err := readProfile(path)
 	var c *Client

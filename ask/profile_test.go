@@ -12,8 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// keysOf returns the YAML keys of a profile.
-func keysOf(profile any) map[string]reflect.Kind {
+func yamlKeys(profile any) map[string]reflect.Kind {
 	keys, typ := map[string]reflect.Kind{}, reflect.TypeOf(profile)
 	for i := range typ.NumField() {
 		keys[typ.Field(i).Tag.Get("yaml")] = typ.Field(i).Type.Kind()
@@ -22,7 +21,7 @@ func keysOf(profile any) map[string]reflect.Kind {
 }
 
 func TestProfileHasAllKeysOfClientProfile(t *testing.T) {
-	if profileKeys, clientKeys := keysOf(profile{}), keysOf(client.Profile{}); !reflect.DeepEqual(profileKeys, clientKeys) {
+	if profileKeys, clientKeys := yamlKeys(profile{}), yamlKeys(client.Profile{}); !reflect.DeepEqual(profileKeys, clientKeys) {
 		t.Errorf("a profile has the keys\n%v, and a client.Profile\n%v", profileKeys, clientKeys)
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// readSavedAddresses returns the addresses that saveAddresses has written to a file, or none if there is no file. The
-// file need not be trusted, because a node gets a request only after it has shown a certificate of the institution.
+// readSavedAddresses returns the addresses written by saveAddresses, or nil if the file is
+// unreadable. The file need not be trusted, because each node is authenticated before it receives a
+// request.
 func readSavedAddresses(path string) []string {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
@@ -23,8 +24,8 @@ func readSavedAddresses(path string) []string {
 	return addresses[:min(len(addresses), maxNodes-1)]
 }
 
-// saveAddresses writes the addresses for the next start, one a line. If the file cannot be written, the next start
-// has only the address in the profile.
+// saveAddresses caches the addresses for the next start, one per line. Write errors are ignored,
+// since the configured address still works.
 func saveAddresses(path string, addresses []string) {
 	if path != "" && !slices.Equal(addresses, readSavedAddresses(path)) {
 		_ = durable.ReplaceFile(path, []byte(strings.Join(addresses, "\n")+"\n"))

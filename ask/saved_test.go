@@ -10,7 +10,7 @@ import (
 
 const threeNodeRecords = `{"nodes":[{"institution":"acme","http":"127.0.0.1:1"},{"institution":"acme","http":"127.0.0.1:2"},{"institution":"hub","http":"127.0.0.1:3"}]}`
 
-// openProfile does the same as [Open], but connects to the nodes of the test network.
+// openProfile is like [Open], but connects through the test network.
 func (network *testNetwork) openProfile(path string) *Client {
 	network.t.Helper()
 	config, err := readProfile(path)
@@ -21,7 +21,7 @@ func (network *testNetwork) openProfile(path string) *Client {
 	return network.newClient(config)
 }
 
-// writeProfile writes a profile that names the first node.
+// writeProfile writes a profile that points to the first node.
 func (network *testNetwork) writeProfile() (path string) {
 	network.t.Helper()
 	path = filepath.Join(filepath.Dir(network.newConfig().CA), "profile.yaml")
@@ -39,16 +39,16 @@ func TestSavedNodesAreAskedWhileNodeIsDown(t *testing.T) {
 		network.net.Refuse(hostName(0))
 		network.net.Reset(hostName(0))
 		c := network.openProfile(path)
-		if answer, took, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || took != 0 {
-			t.Errorf("%+v, %v after %s", answer, err, took)
+		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != 0 {
+			t.Errorf("%+v, %v after %s", answer, err, elapsed)
 		}
 		if got := c.Nodes(); !slices.Equal(got, []string{"127.0.0.1:1", "127.0.0.1:2"}) {
-			t.Errorf("the client asks %q", got)
+			t.Errorf("got nodes %q", got)
 		}
 	})
 }
 
-// The saved file may name nodes that have left, or may be damaged.
+// The cache file may be outdated or corrupt.
 func TestNetworkRecordsReplaceSavedNodes(t *testing.T) {
 	for name, text := range map[string]string{"a node that has left": "127.0.0.1:9\n", "no addresses": "\x00 http://x {", "empty": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestNetworkRecordsReplaceSavedNodes(t *testing.T) {
 				c := network.openProfile(path)
 				synctest.Wait()
 				if got := c.Nodes(); !slices.Equal(got, []string{"127.0.0.1:1", "127.0.0.1:2"}) {
-					t.Errorf("the client asks %q", got)
+					t.Errorf("got nodes %q", got)
 				}
 				if saved, err := os.ReadFile(path + ".nodes"); string(saved) != "127.0.0.1:2\n" {
 					t.Errorf("saved %q, %v", saved, err)

@@ -31,8 +31,8 @@ func AsUTF8(text []byte) []byte {
 	return decoded
 }
 
-// Of recognises the encoding of a text from its beginning. The decoder is nil for UTF-8 and for unknown encodings.
-// encodings.
+// Of detects the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
+// unknown encodings.
 func Of(head []byte) (name string, decoder encoding.Encoding) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe")), isUTF16(head, 1):
@@ -46,8 +46,9 @@ func Of(head []byte) (name string, decoder encoding.Encoding) {
 	}
 }
 
-// isUTF16 reports whether a text without a byte order mark looks like UTF-16. In UTF-16, one of the
-// two bytes of each ASCII character is zero. ZeroByte is the position of the zero byte in the pair.
+// isUTF16 reports whether a text without a byte order mark looks like UTF-16, where one byte of
+// each ASCII character is zero. zeroByte is the position of that byte: 0 for big-endian, 1 for
+// little-endian.
 func isUTF16(head []byte, zeroByte int) bool {
 	head = head[:min(len(head), 4096)&^1]
 	count := 0
@@ -69,9 +70,9 @@ func isUTF8(head []byte) bool {
 	return false
 }
 
-// isChinese reports whether a text is probably GB 18030. All bytes outside of ASCII must form valid pairs, and
-// most pairs must be characters of GB 2312, whose second byte is not ASCII either. This excludes French and
-// German texts in older encodings.
+// isChinese reports whether a text is probably GB 18030. All non-ASCII bytes must form valid pairs,
+// and most pairs must be in the common GB 2312 range, where both bytes are non-ASCII. The second
+// condition rules out Latin-1 text.
 func isChinese(head []byte) bool {
 	commonPairs, otherPairs := 0, 0
 	for i := 0; i < len(head)-1; i++ {

@@ -24,7 +24,7 @@ func TestEachEncodingIsRecognised(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := textform.AsUTF8([]byte(saved)); string(got) != sample {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestUnknownEncodingIsUnchanged(t *testing.T) {
 	}
 	for _, text := range []string{"", "a", french, "\xff", "\x01\x02"} {
 		if got := textform.AsUTF8([]byte(text)); string(got) != text {
-			t.Errorf("%q has become %q", text, got)
+			t.Errorf("%q was changed to %q", text, got)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// A header may have two lines. Groups appear above the titles of their columns, and units stand
+// A header may have two lines. Groups appear above the titles of their columns, and units appear
 // below the titles of amounts.
 //
 //	订单号 | 付款方 |      | 金额

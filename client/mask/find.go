@@ -10,24 +10,25 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Find returns the personal numbers in a text, in their order. They do not overlap.
+// Find returns the personal numbers in text, in order and without overlaps.
 //
-// Find also returns some other numbers that look like personal numbers. One in ten order numbers of 13 to 19 digits
-// passes Luhn's check by chance, and counts as a card number unless it begins with a date. A number of 11 digits can
-// begin like a Chinese mobile number. And any number can come after a word such as 账号 or phone.
+// It errs on the side of false positives. For example, one in ten order numbers of 13 to 19 digits
+// passes the Luhn check and is reported as a card, unless it starts with a date. An 11-digit number
+// may look like a Chinese mobile number. Any long number after a word such as "phone" or 账号 is
+// reported too.
 func Find(text string) []Found {
 	if !Possible(text) {
 		return nil
 	}
-	t := newContent(text)
-	t.findEmails()
-	t.findNumbers()
-	t.findIBANs()
-	t.findForeignPhones()
-	t.findLabelled()
-	slices.SortFunc(t.found, func(a, b Found) int { return cmp.Or(a.From-b.From, b.To-a.To) })
+	s := newScanner(text)
+	s.findEmails()
+	s.findNumbers()
+	s.findIBANs()
+	s.findForeignPhones()
+	s.findLabelled()
+	slices.SortFunc(s.found, func(a, b Found) int { return cmp.Or(a.From-b.From, b.To-a.To) })
 	var merged []Found
-	for _, f := range t.found {
+	for _, f := range s.found {
 		if last := len(merged) - 1; last >= 0 && f.From < merged[last].To {
 			merged[last].To = max(merged[last].To, f.To)
 			continue
@@ -37,31 +38,30 @@ func Find(text string) []Found {
 	return merged
 }
 
-// content is a text with ASCII characters in place of wide characters, and without invisible
-// characters.
-type content struct {
+// scanner holds the text being searched, with full-width characters folded to ASCII and invisible
+// characters removed.
+type scanner struct {
 	runes   []rune
-	offsets []int // byte offset of each rune, and then of the end of the text
+	offsets []int // byte offset of each rune, plus len(text)
 	found   []Found
 }
 
-func newContent(text string) *content {
-	t := &content{runes: make([]rune, 0, len(text)), offsets: make([]int, 0, len(text)+1)}
+func newScanner(text string) *scanner {
+	s := &scanner{runes: make([]rune, 0, len(text)), offsets: make([]int, 0, len(text)+1)}
 	for i, r := range text {
 		if r > unicode.MaxASCII && unicode.In(r, unicode.Cf, unicode.Variation_Selector) {
 			continue
 		}
-		t.runes, t.offsets = append(t.runes, fold(r)), append(t.offsets, i)
+		s.runes, s.offsets = append(s.runes, fold(r)), append(s.offsets, i)
 	}
-	t.offsets = append(t.offsets, len(text))
-	return t
+	s.offsets = append(s.offsets, len(text))
+	return s
 }
 
-func (t *content) add(kind risk.Kind, from, to int) {
-	t.found = append(t.found, Found{Kind: kind, From: t.offsets[from], To: t.offsets[to]})
+func (s *scanner) add(kind risk.Kind, from, to int) {
+	s.found = append(s.found, Found{Kind: kind, From: s.offsets[from], To: s.offsets[to]})
 }
 
-// isValid reports whether a number is a valid identifier of a kind.
 func isValid(kind risk.Kind, number string) bool {
 	_, err := token.Normalise(kind, number)
 	return err == nil
@@ -72,37 +72,36 @@ type group struct{ from, to int }
 
 func (g group) len() int { return g.to - g.from }
 
-// nextGroup returns the next run of digits, and whether there is one.
-func (t *content) nextGroup(at int) (group, bool) {
-	for at < len(t.runes) && !isDigit(t.runes[at]) {
-		at++
+// nextGroup returns the first run of digits at or after pos.
+func (s *scanner) nextGroup(pos int) (group, bool) {
+	for pos < len(s.runes) && !isDigit(s.runes[pos]) {
+		pos++
 	}
-	g := group{at, at}
-	for g.to < len(t.runes) && isDigit(t.runes[g.to]) {
+	g := group{pos, pos}
+	for g.to < len(s.runes) && isDigit(s.runes[g.to]) {
 		g.to++
 	}
 	return g, g.to > g.from
 }
 
-// maxGroups is the largest number of groups in which one number is written, such as a card number
-// in groups of four digits, or a phone number with +86.
+// maxGroups limits the digit groups in one number, as in "4111 1111 1111 1111".
 const maxGroups = 6
 
-// findNumbers finds numbers that have only digits. The digits may be in groups.
-func (t *content) findNumbers() {
-	for g, found := t.nextGroup(0); found; g, found = t.nextGroup(g.to) {
+// findNumbers finds identity, phone and card numbers, whose digits may be split into groups.
+func (s *scanner) findNumbers() {
+	for g, found := s.nextGroup(0); found; g, found = s.nextGroup(g.to) {
 		groups := []group{g}
 		for len(groups) < maxGroups {
 			last := groups[len(groups)-1]
-			next, ok := t.nextGroup(last.to)
-			if !ok || next.from != last.to+1 || !isGap(t.runes[last.to]) {
+			next, ok := s.nextGroup(last.to)
+			if !ok || next.from != last.to+1 || !isSeparator(s.runes[last.to]) {
 				break
 			}
 			groups = append(groups, next)
 		}
 		for n := len(groups); n > 0; n-- {
-			if kind, end := t.classify(groups[:n]); kind != 0 {
-				t.add(kind, g.from, end)
+			if kind, end := s.classify(groups[:n]); kind != 0 {
+				s.add(kind, g.from, end)
 				g.to = end
 				break
 			}
@@ -110,17 +109,17 @@ func (t *content) findNumbers() {
 	}
 }
 
-// classify returns the kind of the number that the groups form together, and its end. The kind is 0 if it is no
-// personal number.
-func (t *content) classify(groups []group) (risk.Kind, int) {
+// classify returns the kind and end index of the number that the groups form. The kind is 0 if it
+// is not a personal number.
+func (s *scanner) classify(groups []group) (risk.Kind, int) {
 	digits, end := "", groups[len(groups)-1].to
 	for _, g := range groups {
-		digits += string(t.runes[g.from:g.to])
+		digits += string(s.runes[g.from:g.to])
 	}
 	if len(digits) < minDigits {
 		return 0, end
 	}
-	if len(digits) == 17 && end < len(t.runes) && t.runes[end]|0x20 == 'x' && isValid(risk.KindPerson, "CN-ID/"+digits+"X") {
+	if len(digits) == 17 && end < len(s.runes) && s.runes[end]|0x20 == 'x' && isValid(risk.KindPerson, "CN-ID/"+digits+"X") {
 		return risk.KindPerson, end + 1
 	}
 	switch {
@@ -134,8 +133,8 @@ func (t *content) classify(groups []group) (risk.Kind, int) {
 	return 0, end
 }
 
-// isPhone reports whether a number is a Chinese phone number: a mobile number, with or without 86,
-// or a landline number whose area code is a group of its own.
+// isPhone reports whether digits is a Chinese mobile number, with or without the 86 prefix, or a
+// landline number with a separate area code.
 func isPhone(digits string, groups []group) bool {
 	if digits[0] == '0' && len(groups) > 1 && digits[1] != '0' {
 		return isLandline(groups, digits[groups[0].len():])
@@ -151,8 +150,8 @@ func isPhone(digits string, groups []group) bool {
 	return mobile && (len(groups) == 1 || isGroupedAs(groups, mobileGroupings))
 }
 
-// isLandline reports whether the groups are a landline number. Local numbers begin with 2 to 8, but
-// hardly ever with 20. This excludes case numbers with a year.
+// isLandline reports whether the groups form a landline number. Local numbers start with a digit
+// from 2 to 8. The rare prefix 20 is excluded, because it usually marks the year in a case number.
 func isLandline(groups []group, local string) bool {
 	area := groups[0].len()
 	if area < 3 || area > 4 || len(local) < 7 || len(local) > 8 || local[0] < '2' || local[0] > '8' || local[:2] == "20" {
@@ -161,9 +160,9 @@ func isLandline(groups []group, local string) bool {
 	return len(groups) == 2 || len(groups) == 3 && groups[2].len() == 4
 }
 
-// isCard reports whether a number has 13 to 19 digits and passes Luhn's check. A number without
-// groups that begins with a date is an order number. People write a card number in groups of four
-// digits, in the groups of cardGroupings, or with a space after its first six digits.
+// isCard reports whether digits is a card number: 13 to 19 digits that pass the Luhn check. Grouped
+// digits must follow a customary card layout. Ungrouped digits that start with a date are taken as
+// an order number.
 func isCard(digits string, groups []group) bool {
 	if len(digits) < 13 || len(digits) > 19 || !isValid(risk.KindCard, digits) {
 		return false
@@ -182,7 +181,7 @@ func beginsWithDate(digits string) bool {
 	return err == nil && 2000 <= day.Year() && day.Year() < 2050
 }
 
-// The lengths of the groups in which people write a number.
+// Customary group lengths.
 var (
 	mobileGroupings = [][]int{{3, 4, 4}, {4, 3, 4}, {4, 4, 3}, {3, 3, 5}, {3, 8}, {7, 4}}
 	cardGroupings   = [][]int{{4, 6, 5}, {4, 6, 4}}

@@ -1,5 +1,5 @@
-// Package mask finds personal numbers in free text and masks them: identity numbers, cards, accounts, phones and
-// e-mail addresses. Package token has their forms and check digits.
+// Package mask finds and masks personal numbers in free text: identity, card, account and phone
+// numbers, and e-mail addresses. It uses package token to validate them.
 package mask
 
 import (
@@ -12,7 +12,7 @@ import (
 // Found is a personal number that was found in a text.
 type Found struct {
 	Kind     risk.Kind // person, card, account, phone or email
-	From, To int       // bytes of the text
+	From, To int       // byte offsets in the text
 }
 
 // Text masks the personal numbers in a text. It replaces their letters and digits by stars, except the first two and
@@ -23,21 +23,21 @@ func Text(text string) string {
 		return text
 	}
 	var out strings.Builder
-	at := 0
+	pos := 0
 	for _, f := range found {
-		out.WriteString(text[at:f.From])
+		out.WriteString(text[pos:f.From])
 		out.WriteString(maskNumber(f.Kind, text[f.From:f.To]))
-		at = f.To
+		pos = f.To
 	}
-	out.WriteString(text[at:])
+	out.WriteString(text[pos:])
 	return out.String()
 }
 
-// Whole masks a text only if the whole text is one personal number. It is for references such as 2026/13800138000, in
-// which such a number is part of a file number.
+// Whole masks text only if it consists of a single personal number. Use it for references such as
+// 2026/13800138000, where the digits are part of a case number.
 func Whole(text string) string {
-	inner := strings.TrimSpace(text)
-	if found := Find(inner); len(found) != 1 || found[0].From != 0 || found[0].To != len(inner) {
+	trimmed := strings.TrimSpace(text)
+	if found := Find(trimmed); len(found) != 1 || found[0].From != 0 || found[0].To != len(trimmed) {
 		return text
 	}
 	return Text(text)
@@ -46,25 +46,25 @@ func Whole(text string) string {
 // shownCharacters is the number of characters at each end that stay readable.
 const shownCharacters = 2
 
-// maskNumber masks one number. Characters that are neither letters nor digits stay, so that the
-// reader recognises the kind of the number.
+// maskNumber masks one number. It keeps punctuation, so that the kind of number remains
+// recognisable.
 func maskNumber(kind risk.Kind, text string) string {
 	runes := []rune(text)
-	var secret []int // indexes of letters and digits
-	nameLength := 0  // number of letters and digits before the @
+	var maskable []int // indexes of letters and digits
+	nameLength := 0    // number of letters and digits before the @
 	for i, r := range runes {
 		switch r = fold(r); {
-		case isDigit(r) || isLetter(r) || r > unicode.MaxASCII && !isGap(r):
-			secret = append(secret, i)
+		case isDigit(r) || isLetter(r) || r > unicode.MaxASCII && !isSeparator(r):
+			maskable = append(maskable, i)
 		case r == '@':
-			nameLength = len(secret)
+			nameLength = len(maskable)
 		}
 	}
-	head := shownCharacters
-	if kind == risk.KindEmail { // a short name is masked as a whole
-		head = min(shownCharacters, max(0, nameLength-1)/2)
+	shownPrefix := shownCharacters
+	if kind == risk.KindEmail { // reveal less of a short mailbox name
+		shownPrefix = min(shownCharacters, max(0, nameLength-1)/2)
 	}
-	for _, i := range secret[min(head, len(secret)):max(head, len(secret)-shownCharacters)] {
+	for _, i := range maskable[min(shownPrefix, len(maskable)):max(shownPrefix, len(maskable)-shownCharacters)] {
 		runes[i] = '*'
 	}
 	return string(runes)
@@ -73,7 +73,7 @@ func maskNumber(kind risk.Kind, text string) string {
 // minDigits is the length of the shortest number that is masked.
 const minDigits = 7
 
-// Possible reports quickly whether a text may contain a personal number. Most texts contain none.
+// Possible is a fast test of whether text might contain a personal number.
 func Possible[T string | []byte](text T) bool {
 	digits := 0
 	for i := range len(text) {
@@ -91,7 +91,7 @@ func Possible[T string | []byte](text T) bool {
 	return digits >= minDigits
 }
 
-// fold returns the ASCII character for a wide character or a mathematical digit.
+// fold converts a full-width character or mathematical digit to ASCII.
 func fold(r rune) rune {
 	switch {
 	case '！' <= r && r <= '～':
@@ -106,7 +106,7 @@ func fold(r rune) rune {
 func isDigit(r rune) bool  { return '0' <= r && r <= '9' }
 func isLetter(r rune) bool { return 'a' <= r|0x20 && r|0x20 <= 'z' }
 
-// isGap reports whether people write the character between the groups of a number.
-func isGap(r rune) bool {
+// isSeparator reports whether r may separate the digit groups of a number.
+func isSeparator(r rune) bool {
 	return r == ' ' || r == '-' || r == '.' || r == ')' || r > unicode.MaxASCII && unicode.In(r, unicode.Zs, unicode.Pd)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// notes are texts with their masked form. The masked form is empty if nothing is masked.
+// notes pairs each text with its masked form, or with "" if it must stay unchanged.
 var notes = []struct{ text, masked string }{
 	// Texts with personal numbers.
 	{"受害人身份证11010519491231002X，已报案", "受害人身份证11**************2X，已报案"},
@@ -68,12 +68,12 @@ func TestPersonalNumbersAreMasked(t *testing.T) {
 	}
 }
 
-// Some other numbers look exactly like personal numbers. They are masked, too, so that no personal number is missed.
+// These false positives are accepted, so that no personal number is missed.
 func TestSimilarNumbersAreMasked(t *testing.T) {
 	for _, text := range []string{
 		"order 3218765432109874", // passes Luhn's check by chance, like one in ten
 		"流水13500000000",          // 11 digits that begin like a mobile number
-		"电话 4008208888",          // the hotline stands after a word for phone
+		"电话 4008208888",          // a hotline number after the word for "phone"
 	} {
 		if Text(text) == text {
 			t.Errorf("%s is not masked; move it to the notes without a personal number", text)
@@ -96,7 +96,7 @@ func TestReferenceIsMaskedOnlyIfItIsOneNumber(t *testing.T) {
 	}
 }
 
-// surroundings has texts that may stand before or after a number.
+// surroundings are placed before and after the random numbers.
 var surroundings = []string{"", " ", "，", "客户", "号", ":", "(", ")", "\n", " 2026-12-22 ", "¥500 ", "/", "。", "tel", "已查", ", ", "“", "”", "；"}
 
 func TestRandomPersonalNumbersAreMasked(t *testing.T) {

@@ -8,37 +8,36 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// findEmails finds e-mail addresses. Chinese text can be next to an address without a space. So if the character
-// before the @ is ASCII, the whole name before the @ has only ASCII characters. The same applies to the domain after
-// the @.
-func (t *content) findEmails() {
-	for at, r := range t.runes {
+// findEmails finds e-mail addresses. Chinese prose may touch an address without a space. So if the
+// character next to the @ is ASCII, that side of the address ends at the first non-ASCII character.
+func (s *scanner) findEmails() {
+	for pos, r := range s.runes {
 		if r != '@' {
 			continue
 		}
-		from, to := t.mailboxStart(at), t.domainEnd(at+1)
-		if from < at && to > at+1 {
-			t.add(risk.KindEmail, from, to)
+		from, to := s.mailboxStart(pos), s.domainEnd(pos+1)
+		if from < pos && to > pos+1 {
+			s.add(risk.KindEmail, from, to)
 		}
 	}
 }
 
-// longestMailbox is the length of the longest name before the @ in RFC 5321, with quotes.
+// longestMailbox is the RFC 5321 limit for the part before the @, plus two quotes.
 const longestMailbox = 66
 
-// mailboxStart returns the index at which the name before an @ begins.
-func (t *content) mailboxStart(at int) int {
-	if at > 0 && t.runes[at-1] == '"' {
-		for from := at - 2; from >= max(0, at-longestMailbox); from-- {
-			if t.runes[from] == '"' {
+// mailboxStart returns the start of the address whose @ is at index pos.
+func (s *scanner) mailboxStart(pos int) int {
+	if pos > 0 && s.runes[pos-1] == '"' {
+		for from := pos - 2; from >= max(0, pos-longestMailbox); from-- {
+			if s.runes[from] == '"' {
 				return from
 			}
 		}
-		return at
+		return pos
 	}
-	asciiOnly := at > 0 && t.runes[at-1] <= unicode.MaxASCII
-	from := at
-	for from > max(0, at-longestMailbox) && isMailboxCharacter(t.runes[from-1], asciiOnly) {
+	asciiOnly := pos > 0 && s.runes[pos-1] <= unicode.MaxASCII
+	from := pos
+	for from > max(0, pos-longestMailbox) && isMailboxCharacter(s.runes[from-1], asciiOnly) {
 		from--
 	}
 	return from
@@ -53,26 +52,26 @@ func isMailboxCharacter(r rune, asciiOnly bool) bool {
 
 // domainEnd returns the end of the domain after an @. The last label of a domain has at least two
 // letters, so 3@2.50 is a price and not an address.
-func (t *content) domainEnd(from int) (end int) {
-	if from == len(t.runes) || !isDomainCharacter(t.runes[from], false) {
+func (s *scanner) domainEnd(from int) (end int) {
+	if from == len(s.runes) || !isDomainCharacter(s.runes[from], false) {
 		return from
 	}
-	asciiOnly, labels, labelStart := t.runes[from] <= unicode.MaxASCII, 0, from
+	asciiOnly, labels, labelStart := s.runes[from] <= unicode.MaxASCII, 0, from
 	end = from
-	for at := from; ; at++ {
-		if at < len(t.runes) && (isDomainCharacter(t.runes[at], asciiOnly) || t.runes[at] == '-') {
+	for pos := from; ; pos++ {
+		if pos < len(s.runes) && (isDomainCharacter(s.runes[pos], asciiOnly) || s.runes[pos] == '-') {
 			continue
 		}
-		if at == labelStart {
+		if pos == labelStart {
 			return end
 		}
-		if labels++; labels > 1 && isTopLevel(t.runes[labelStart:at]) {
-			end = at
+		if labels++; labels > 1 && isTopLevel(s.runes[labelStart:pos]) {
+			end = pos
 		}
-		if at == len(t.runes) || t.runes[at] != '.' {
+		if pos == len(s.runes) || s.runes[pos] != '.' {
 			return end
 		}
-		labelStart = at + 1
+		labelStart = pos + 1
 	}
 }
 
@@ -94,19 +93,18 @@ func isTopLevel(label []rune) bool {
 	return letters >= 2
 }
 
-// The lengths of an IBAN.
 const shortestIBAN, longestIBAN = 15, 34
 
 // findIBANs finds accounts that begin with a country and two check digits.
-func (t *content) findIBANs() {
-	for from := 0; from+shortestIBAN <= len(t.runes); from++ {
-		r := t.runes[from:]
-		if !isLetter(r[0]) || !isLetter(r[1]) || !isDigit(r[2]) || !isDigit(r[3]) || from > 0 && isLetter(t.runes[from-1]) {
+func (s *scanner) findIBANs() {
+	for from := 0; from+shortestIBAN <= len(s.runes); from++ {
+		r := s.runes[from:]
+		if !isLetter(r[0]) || !isLetter(r[1]) || !isDigit(r[2]) || !isDigit(r[3]) || from > 0 && isLetter(s.runes[from-1]) {
 			continue
 		}
 		number := make([]rune, 0, longestIBAN)
 		for i := 0; i < len(r) && len(number) < longestIBAN; i++ {
-			if isGap(r[i]) && !isGap(r[i-1]) {
+			if isSeparator(r[i]) && !isSeparator(r[i-1]) {
 				continue
 			}
 			if !isDigit(r[i]) && !isLetter(r[i]) {
@@ -114,7 +112,7 @@ func (t *content) findIBANs() {
 			}
 			isEnd := i+1 == len(r) || !isDigit(r[i+1]) && !isLetter(r[i+1])
 			if number = append(number, r[i]); isEnd && len(number) >= shortestIBAN && isValid(risk.KindAccount, string(number)) {
-				t.add(risk.KindAccount, from, from+i+1)
+				s.add(risk.KindAccount, from, from+i+1)
 				from += i
 				break
 			}
@@ -122,77 +120,77 @@ func (t *content) findIBANs() {
 	}
 }
 
-// minForeignDigits is the smallest number of digits in a phone number with +. It excludes amounts
-// such as +50000000.
+// minForeignDigits is the minimum number of digits after a +. It excludes amounts such as
+// +50000000.
 const minForeignDigits = 10
 
-// maxForeignLength is the length of the longest number in E.164, if it has a gap after each digit.
+// maxForeignLength fits the longest E.164 number with a separator after each digit.
 const maxForeignLength = 30
 
 // findForeignPhones finds phones that begin with +.
-func (t *content) findForeignPhones() {
-	for from, r := range t.runes {
+func (s *scanner) findForeignPhones() {
+	for from, r := range s.runes {
 		if r != '+' {
 			continue
 		}
 		digits, end := 0, 0
-		for at := from + 1; at < min(len(t.runes), from+maxForeignLength); at++ {
-			switch r := t.runes[at]; {
+		for pos := from + 1; pos < min(len(s.runes), from+maxForeignLength); pos++ {
+			switch r := s.runes[pos]; {
 			case isDigit(r):
 				digits++
-				isLast := at+1 == len(t.runes) || !isDigit(t.runes[at+1])
-				if isLast && digits >= minForeignDigits && isValid(risk.KindPhone, string(t.runes[from:at+1])) {
-					end = at + 1
+				isLast := pos+1 == len(s.runes) || !isDigit(s.runes[pos+1])
+				if isLast && digits >= minForeignDigits && isValid(risk.KindPhone, string(s.runes[from:pos+1])) {
+					end = pos + 1
 				}
 				continue
-			case isGap(r) || r == '(':
+			case isSeparator(r) || r == '(':
 				continue
 			}
 			break
 		}
 		if end > 0 {
-			t.add(risk.KindPhone, from, end)
+			s.add(risk.KindPhone, from, end)
 		}
 	}
 }
 
-// labels matches a word that names the kind of the number after it. The number is then masked even if it cannot be
-// verified, such as a landline number without groups, or the account number of a Chinese bank. A bank code of 12
-// digits and a slash also come before an account number.
-var labels = regexp.MustCompile(`(?i)(?:(身份证|证件|护照|passport|\bid card)|(手机|电话|座机|phone|mobile|\btel)|(账号|帐号|账户|帐户|卡号|银行卡|\baccount|\bacct|\ba/c|\bcard no))` +
+// labelPattern matches a label, such as "account no.", at the end of the text before a number. It
+// also matches a 12-digit bank code and a slash. A labelled number is masked even if it cannot be
+// validated.
+var labelPattern = regexp.MustCompile(`(?i)(?:(身份证|证件|护照|passport|\bid card)|(手机|电话|座机|phone|mobile|\btel)|(账号|帐号|账户|帐户|卡号|银行卡|\baccount|\bacct|\ba/c|\bcard no))` +
 	`(?:\s|号码|号|码|为|是|no\b|number|is\b|[.:：#=(（])*$|\b\d{12}/$`)
 
-// amounts matches the text after a number that is an amount, because a word in labels may also
-// stand before an amount.
-var amounts = regexp.MustCompile(`^(?:\.\d{1,2}\b)?\s*(?:元|万|亿|美元|港币|人民币|余|多|CNY|RMB|USD|HKD|EUR|yuan)|^\.\d\d\b`)
+// amountSuffix matches the decimals or currency that follow an amount. An amount may come after a
+// label too, and must not be masked.
+var amountSuffix = regexp.MustCompile(`^(?:\.\d{1,2}\b)?\s*(?:元|万|亿|美元|港币|人民币|余|多|CNY|RMB|USD|HKD|EUR|yuan)|^\.\d\d\b`)
 
-// contextLength is the number of characters on each side of a number that are searched: before it for a word in
-// labels, after it for a currency.
+// contextLength is how many characters on each side of a number are searched for labelPattern and
+// amountSuffix.
 const contextLength = 24
 
-// findLabelled finds numbers after a word in labels. Up to two letters before the digits belong to
-// the number, as in a passport number.
-func (t *content) findLabelled() {
-	for g, found := t.nextGroup(0); found; g, found = t.nextGroup(g.to) {
-		if g.len() < minDigits || beginsWithDate(string(t.runes[g.from:g.to])) {
+// findLabelled finds numbers that follow a label. Up to two letters before the digits belong to the
+// number, as in a passport number.
+func (s *scanner) findLabelled() {
+	for g, found := s.nextGroup(0); found; g, found = s.nextGroup(g.to) {
+		if g.len() < minDigits || beginsWithDate(string(s.runes[g.from:g.to])) {
 			continue
 		}
 		from := g.from
-		for from > max(0, g.from-2) && isLetter(t.runes[from-1]) {
+		for from > max(0, g.from-2) && isLetter(s.runes[from-1]) {
 			from--
 		}
-		word := labels.FindStringSubmatchIndex(string(t.runes[max(0, from-contextLength):from]))
-		if word == nil || amounts.MatchString(string(t.runes[g.to:min(len(t.runes), g.to+contextLength)])) {
+		match := labelPattern.FindStringSubmatchIndex(string(s.runes[max(0, from-contextLength):from]))
+		if match == nil || amountSuffix.MatchString(string(s.runes[g.to:min(len(s.runes), g.to+contextLength)])) {
 			continue
 		}
 		kind, to := risk.KindAccount, g.to
-		if word[2] >= 0 {
-			if kind = risk.KindPerson; to < len(t.runes) && t.runes[to]|0x20 == 'x' {
+		if match[2] >= 0 {
+			if kind = risk.KindPerson; to < len(s.runes) && s.runes[to]|0x20 == 'x' {
 				to++
 			}
-		} else if word[4] >= 0 {
+		} else if match[4] >= 0 {
 			kind = risk.KindPhone
 		}
-		t.add(kind, from, to)
+		s.add(kind, from, to)
 	}
 }

@@ -1,14 +1,13 @@
-// Package sealed encrypts a text for a few readers. The encrypted text can be stored at a place
-// from which anybody can copy it.
+// Package sealed encrypts a text for a few readers, so that it can be stored in public.
 //
-// An encrypted text is called a body. It has one content key, which is encrypted for each reader
-// with HPKE (RFC 9180). Such an encrypted key is called a wrap. A body names no reader and always
-// has the same number of wraps, so nobody can see who its readers are. A reader tries its own keys
-// on all wraps. Layout:
+// The text is encrypted with a random content key. That key is in turn encrypted for each reader
+// with HPKE (RFC 9180), producing a "wrap". The result, called a body, always contains five wraps
+// and no key IDs, which hides who the readers are. To decrypt, a reader tries each private key on
+// every wrap. The layout is:
 //
 //	u8 version=1 | 5 wraps { 80 } | nonce 12 | AES-256-GCM of { u32 length | text | zeros }
 //
-// The text is padded to a multiple of 1 KiB, so that its length remains secret.
+// The text is padded to a multiple of 1 KiB to hide its exact length.
 package sealed
 
 import (
@@ -25,9 +24,9 @@ import (
 
 const (
 	version = 1
-	// MaxReaders is the largest number of readers of a body.
+	// MaxReaders is the maximum number of readers of a body.
 	MaxReaders = 5
-	// MaxText is the largest length of a text for [Seal], in bytes.
+	// MaxText is the maximum length of a text for [Seal], in bytes.
 	MaxText     = 8 << 10
 	maxLongText = 1 << 20
 
@@ -38,15 +37,15 @@ const (
 	wrapsEnd        = 1 + MaxReaders*wrapBytes // offset of the nonce
 )
 
-// info is bound to each wrap, so that a wrap is valid only in a body.
-var info = []byte("risknet/v1 sealed words")
+// hpkeInfo separates these wraps from other uses of the same keys.
+var hpkeInfo = []byte("risknet/v1 sealed words")
 
 // suite returns the algorithms that risk.HPKE1 stands for.
 func suite() (hpke.KEM, hpke.KDF, hpke.AEAD) {
 	return hpke.DHKEM(ecdh.X25519()), hpke.HKDFSHA256(), hpke.AES128GCM()
 }
 
-// NewKey makes a key pair.
+// NewKey generates a key pair.
 func NewKey() (private, public []byte, err error) {
 	kem, _, _ := suite()
 	key, err := kem.GenerateKey()
@@ -74,8 +73,7 @@ func Seal(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, MaxText, readers)
 }
 
-// SealLetter encrypts a longer text, of up to 1 MiB, such as a request that an institution passes
-// to the hub.
+// SealLetter is like [Seal], but accepts texts of up to 1 MiB.
 func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, maxLongText, readers)
 }
@@ -111,14 +109,14 @@ func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 	return aead.Seal(append(out, nonce...), nonce, plain, associatedData), nil
 }
 
-// wrapAll encrypts the content key for each reader. It fills the other wraps with random bytes, and
-// returns all wraps in random order, so that nobody can count the readers.
+// wrapAll encrypts the content key for each reader. It adds dummy wraps and shuffles the result, to
+// hide the number of readers.
 func wrapAll(key []byte, readers [][]byte) ([][]byte, error) {
 	kem, kdf, aead := suite()
 	wraps := make([][]byte, MaxReaders)
 	for i := range wraps {
 		if i >= len(readers) {
-			_, randomKey, err := NewKey() // begins with a valid public key, as a real wrap does
+			_, randomKey, err := NewKey() // a real wrap also starts with a public key
 			if err != nil {
 				return nil, err
 			}
@@ -130,7 +128,7 @@ func wrapAll(key []byte, readers [][]byte) ([][]byte, error) {
 		if err != nil {
 			return nil, errKey
 		}
-		if wraps[i], err = hpke.Seal(public, kdf, aead, info, key); err != nil {
+		if wraps[i], err = hpke.Seal(public, kdf, aead, hpkeInfo, key); err != nil {
 			return nil, fmt.Errorf("words: %w", err)
 		}
 	}
@@ -166,22 +164,22 @@ func Open(body []byte, private ...[]byte) ([]byte, error) {
 	return OpenWith(body, key)
 }
 
-// ContentKey returns the content key of a body, for the holder of one of these private keys. The
-// holder can then encrypt the content key for another reader.
+// ContentKey decrypts the content key of a body with one of the private keys. The caller can then
+// share the content key with another reader.
 func ContentKey(body []byte, private ...[]byte) ([]byte, error) {
 	if len(body) < wrapsEnd+nonceBytes || body[0] != version {
 		return nil, errBroken
 	}
-	kem, kdf, wrap := suite()
+	kem, kdf, aead := suite()
 	for _, keyBytes := range private {
 		privateKey, err := kem.NewPrivateKey(keyBytes)
 		if err != nil {
 			return nil, errKey
 		}
-		for at := 1; at < wrapsEnd; at += wrapBytes {
-			if key, err := hpke.Open(privateKey, kdf, wrap, info, body[at:at+wrapBytes]); err == nil {
+		for offset := 1; offset < wrapsEnd; offset += wrapBytes {
+			if key, err := hpke.Open(privateKey, kdf, aead, hpkeInfo, body[offset:offset+wrapBytes]); err == nil {
 				return key, nil
-			} // if not, the wrap is for another reader
+			} // otherwise the wrap is for another reader
 		}
 	}
 	return nil, ErrNotForYou

@@ -33,7 +33,7 @@ func TestOnlyReadersCanDecryptBody(t *testing.T) {
 		}
 	}
 	if got, err := Open(body, keys[3].private); !errors.Is(err, ErrNotForYou) {
-		t.Errorf("somebody who is no reader reads %q, %v", got, err)
+		t.Errorf("a non-reader decrypted %q, %v", got, err)
 	}
 	if bytes.Contains(body, keys[0].public) || bytes.Contains(body, []byte("申诉")) {
 		t.Error("the body shows the key of a reader, or a part of the text")
@@ -55,7 +55,7 @@ func TestBodyHidesReadersAndLength(t *testing.T) {
 		sizes[len(body)] = true
 	}
 	if len(sizes) != 1 {
-		t.Errorf("bodies have the sizes %v", sizes)
+		t.Errorf("got body sizes %v, want a single size", sizes)
 	}
 }
 
@@ -65,11 +65,11 @@ func TestChangedBodyIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for at := 0; at < len(body); at += 7 {
+	for offset := 0; offset < len(body); offset += 7 {
 		changed := bytes.Clone(body)
-		changed[at] ^= 1
+		changed[offset] ^= 1
 		if _, err := Open(changed, keys[0].private); err == nil {
-			t.Fatalf("a body is decrypted although byte %d was changed", at)
+			t.Fatalf("a body is decrypted although byte %d was changed", offset)
 		}
 	}
 }
