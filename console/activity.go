@@ -18,18 +18,17 @@ import (
 const (
 	// shownDays is the number of days for which the page of a subject shows stopped payments.
 	shownDays = 30
-	// maxCountedPayments is the largest number of stopped payments that the page counts, the newest
+	// maxCountedPayments limits how many stopped payments the page counts. The newest are counted
 	// first.
 	maxCountedPayments = 5000
-	// maxShownPayments is the largest number of stopped payments in the table of the page.
+	// maxShownPayments limits the rows in the page's table of stopped payments.
 	maxShownPayments = 10
-	// activityMaxAge is the time after which the console reads the nodes again.
+	// activityMaxAge is how long a cached activity stays fresh.
 	activityMaxAge = 20 * time.Second
 )
 
-// activity has the stopped payments, hold requests and exceptions of a subject, as the
-// institution's own nodes have recorded them. A hold request asks an acquirer to keep the money of
-// an order back. An exception is the institution's own advice about a subject.
+// activity summarizes what the institution's own nodes have recorded about one subject, such as a
+// merchant or a phone number.
 type activity struct {
 	days       [shownDays]stoppedCounts // the last element is today
 	stopped    int
@@ -38,18 +37,18 @@ type activity struct {
 	frauds     int // stopped payments that were fraud or were charged back
 	fraudSums  map[string]int64
 	newest     []*apiv1.Decision
-	holds      []*apiv1.Hold // about the orders of the stopped payments
+	holds      []*apiv1.Hold // requests to withhold the money of these payments
 	exceptions []*apiv1.Override
-	faults     []error
+	errs       []error
 }
 
 // stoppedCounts counts the stopped payments of a day by advice.
-type stoppedCounts struct{ verify, limited, refused uint64 }
+type stoppedCounts struct{ stepUp, limited, refused uint64 }
 
 func (s *stoppedCounts) add(advice string) {
 	switch advice {
 	case risk.StepUp.String():
-		s.verify++
+		s.stepUp++
 	case risk.Deny.String():
 		s.refused++
 	default:
@@ -57,56 +56,56 @@ func (s *stoppedCounts) add(advice string) {
 	}
 }
 
-// activityCache has the activity of one subject.
+// activityCache caches the activity of one subject.
 type activityCache struct {
-	subject string // subject as in addresses of pages
+	subject string // in the form used in URLs
 	backgroundValue[*activity]
 }
 
-// startActivity starts to read the activity of a subject, unless it was read less than
-// activityMaxAge ago. The returned function waits for the result.
-func (d *searchDesk) startActivity(s *apiv1.Subject) func(time.Duration) (*activity, int64) {
-	subject := subjectText(s)
-	cache := d.activities.find(func(b *activityCache) bool { return b.subject == subject })
+// startActivity starts reading the activity of a subject in the background, unless the cached value
+// is still fresh. The returned function waits for the result.
+func (h *searchHandlers) startActivity(s *apiv1.Subject) func(time.Duration) (*activity, int64) {
+	subject := encodeSubject(s)
+	cache := h.activities.find(func(entry *activityCache) bool { return entry.subject == subject })
 	if cache == nil {
 		cache = &activityCache{subject: subject}
-		d.activities.add(cache)
+		h.activities.add(cache)
 	}
-	return cache.refresh(activityMaxAge, d.tasks.running.Go, func() (*activity, error) {
-		ctx, cancel := context.WithTimeout(d.tasks.context, requestTimeout)
+	return cache.refresh(activityMaxAge, h.tasks.running.Go, func() (*activity, error) {
+		ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 		defer cancel()
-		return d.readActivity(ctx, s), nil
+		return h.readActivity(ctx, s), nil
 	})
 }
 
-func (d *searchDesk) readActivity(ctx context.Context, s *apiv1.Subject) *activity {
+func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subject) *activity {
 	result := &activity{amounts: map[string]int64{}, fraudSums: map[string]int64{}}
-	orders, today := map[string]bool{}, dayOf(wallclock.Now())
-	next, err := d.node.Decisions(ctx, stoppedPayments(s, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
+	orders, today := map[string]bool{}, startOfDay(wallclock.Now())
+	next, err := h.node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			result.add(decision, today)
 			orders[decision.Payment.GetTransactionId()] = true
 		}
 		return nil
 	})
-	result.hasMore, result.faults = next != "", append(result.faults, err)
+	result.hasMore, result.errs = next != "", append(result.errs, err)
 	if delete(orders, ""); len(orders) > 0 {
-		result.faults = append(result.faults, d.addHolds(ctx, orders, result))
+		result.errs = append(result.errs, h.addHolds(ctx, orders, result))
 	}
-	list, _, err := d.node.OverridesWithoutListing(ctx, maxReadExceptions)
+	list, _, err := h.node.OverridesWithoutListing(ctx, maxReadExceptions)
 	for _, exception := range list {
-		if exception.Kind == s.Kind && slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(s, t.Token) }) {
+		if exception.Kind == subject.Kind && slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {
 			result.exceptions = append(result.exceptions, exception)
 		}
 	}
-	result.faults = append(result.faults, err)
+	result.errs = append(result.errs, err)
 	return result
 }
 
-// addHolds adds the hold requests about some orders to the activity.
-func (d *searchDesk) addHolds(ctx context.Context, orders map[string]bool, result *activity) error {
+// addHolds adds the hold requests for the given orders to result.
+func (h *searchHandlers) addHolds(ctx context.Context, orders map[string]bool, result *activity) error {
 	readCount := 0
-	err := d.node.Holds(ctx, &apiv1.ListHoldsRequest{NewestFirst: true}, func(hold *apiv1.Hold) error {
+	err := h.node.Holds(ctx, &apiv1.ListHoldsRequest{NewestFirst: true}, func(hold *apiv1.Hold) error {
 		if readCount++; readCount > maxReadHolds || len(result.holds) == maxHits {
 			return errLimitReached
 		}
@@ -130,7 +129,7 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	if len(a.newest) < maxShownPayments {
 		a.newest = append(a.newest, decision)
 	}
-	if daysAgo := daysBetween(dayOf(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < shownDays {
+	if daysAgo := daysBetween(startOfDay(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < shownDays {
 		a.days[shownDays-1-daysAgo].add(decision.Answer.GetAdvice())
 	}
 	currency, amount := decision.Payment.GetCurrency(), decision.Payment.GetAmount()
@@ -145,34 +144,35 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	}
 }
 
-// dayOf returns the beginning of a day in the time zone of this machine.
-func dayOf(at time.Time) time.Time {
-	year, month, day := at.Local().Date()
+// startOfDay returns the start of the day in the local time zone.
+func startOfDay(t time.Time) time.Time {
+	year, month, day := t.Local().Date()
 	return time.Date(year, month, day, 0, 0, 0, 0, time.Local)
 }
 
-// daysBetween counts the days between two midnights. Some days have 23 or 25 hours.
+// daysBetween counts the days between two midnights. It rounds, because daylight saving time makes
+// some days 23 or 25 hours long.
 func daysBetween(from, to time.Time) int {
 	return int((to.Sub(from) + 12*time.Hour) / (24 * time.Hour))
 }
 
-// formatSums formats the total for each currency, the greatest first.
+// formatSums formats the total for each currency, largest first.
 func (l locale) formatSums(amounts map[string]int64) (texts []string) {
-	for _, currency := range slices.SortedFunc(maps.Keys(amounts), func(a, b string) int {
-		return cmp.Or(cmp.Compare(amounts[b], amounts[a]), strings.Compare(a, b))
+	for _, currency := range slices.SortedFunc(maps.Keys(amounts), func(a, entry string) int {
+		return cmp.Or(cmp.Compare(amounts[entry], amounts[a]), strings.Compare(a, entry))
 	}) {
 		texts = append(texts, l.money(amounts[currency], currency))
 	}
 	return texts
 }
 
-// alertsAboutListings returns the alerts that the listings have caused. They are about payments
-// that were checked before a listing was made or changed.
-func (d *searchDesk) alertsAboutListings(v *visit, list []*apiv1.Listing) (groups []*alertGroup, err error) {
-	if d.node.Profile().Role() != roleMember && d.node.Profile().Role() != "" {
+// alertsAboutListings returns the alerts caused by the given listings. An alert concerns a payment
+// that was checked before the listing was created or changed.
+func (h *searchHandlers) alertsAboutListings(v *visit, list []*apiv1.Listing) (groups []*alertGroup, err error) {
+	if h.node.Profile().Role() != roleMember && h.node.Profile().Role() != "" {
 		return nil, nil // nodes keep alerts only for members
 	}
-	alerts, _, _, err := d.alerts.read(v.Context(), d.node)
+	alerts, _, _, err := h.alerts.read(v.Context(), h.node)
 	for _, g := range groupAlerts(alerts) {
 		if slices.ContainsFunc(list, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing }) {
 			groups = append(groups, g)
@@ -181,7 +181,8 @@ func (d *searchDesk) alertsAboutListings(v *visit, list []*apiv1.Listing) (group
 	return groups, err
 }
 
-// isAccusing reports whether a listing is in force and accuses its subject.
+// isAccusing reports whether a listing is in force and treats its subject as a suspect rather than
+// a victim.
 func isAccusing(l *apiv1.Listing) bool {
 	return !hasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
 }

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// alarmsInChinese has a Chinese explanation for each kind of alarm in node/alarms/kinds.go. An
-// explanation belongs to the alarms that contain its words. If several explanations match an alarm,
-// the first one is shown.
+// alarmsInChinese holds a Chinese explanation for each kind of alarm in node/alarms/kinds.go. An
+// entry matches an alarm whose text contains the entry's words. The first match wins.
 var alarmsInChinese = []struct{ words, chinese string }{
 	{"not ready: ", "节点未就绪：其应答按数据过期处理，请检查它与其他节点的连接"},
 	{"damage: a listed ", "名单记录损坏、无法读取：相关查询一律应答“拒绝”，节点将自行重建，请检查磁盘"},
@@ -56,8 +55,8 @@ var alarmsInChinese = []struct{ words, chinese string }{
 	{"token_keys: the key of epoch", "节点缺少令牌密钥或密钥有误，无法应答：请向清算机构索取"},
 }
 
-// earlierAlarmsInChinese explains alarms that had another text before. Nodes with an earlier
-// program still use that text.
+// earlierAlarmsInChinese covers the old wording of some alarms, which nodes running an older
+// release still send.
 var earlierAlarmsInChinese = []struct{ words, chinese string }{
 	{"the data directory is in doubt", "数据目录可疑（过旧、损坏或属于其他节点）：节点暂不应答，其他节点在线时会自行重建"},
 	{"waiting for a majority of the others that holds at least as much", "节点正在等待多数其他节点确认数据：请启动其他节点"},
@@ -68,8 +67,8 @@ var earlierAlarmsInChinese = []struct{ words, chinese string }{
 	{"this node is not where its record says", "节点的地址与登记不符，其他节点无法找到它：请改回原地址，或由清算机构更新登记"},
 }
 
-// alarmText puts a Chinese explanation before an alarm on Chinese pages. The English text of the
-// node stays, because the node's operators need it.
+// alarmText prefixes an alarm with its explanation on Chinese pages. The original English text is
+// kept, because the node's operators need it.
 func (l locale) alarmText(alarm string) string {
 	if !l.chinese {
 		return alarm
@@ -82,10 +81,10 @@ func (l locale) alarmText(alarm string) string {
 	return "节点告警，请联系节点运维人员：" + alarm
 }
 
-// ruleOffAlarm matches the alarm that every node raises while a rule is off; see node/rulesoff.go.
+// ruleOffAlarm matches the alarm that every node raises while a rule is turned off.
 var ruleOffAlarm = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
 
-// describeRulesOff returns one sentence for each rule that is off according to the alarms of the nodes.
+// describeRulesOff returns one sentence for each rule that the nodes' alarms report as turned off.
 func (l locale) describeRulesOff(nodes []nodeView) (sentences []string) {
 	isDescribed := map[string]bool{}
 	for _, n := range nodes {
@@ -95,8 +94,8 @@ func (l locale) describeRulesOff(nodes []nodeView) (sentences []string) {
 				continue
 			}
 			rule, until := match[1], match[2]
-			if at, err := time.Parse(time.RFC3339, until); err == nil {
-				until = l.short(at.UnixMilli())
+			if untilTime, err := time.Parse(time.RFC3339, until); err == nil {
+				until = l.shortTime(untilTime.UnixMilli())
 			}
 			isDescribed[rule] = true
 			sentences = append(sentences, fmt.Sprintf(l.either("The hub has turned rule %s off until %s.", "清算机构已停用规则 %s，至 %s 自动恢复。"), rule, until))

@@ -11,12 +11,12 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// maxAlerts is the largest number of alerts that the console remembers. A node has the same limit.
+// maxAlerts limits the number of cached alerts. Nodes apply the same limit.
 const maxAlerts = 100_000
 
-// alertCache has the look-back alerts that were read from the node so far. An alert says that an
-// earlier payment would get another answer now. The node sends the oldest alerts first, so each
-// page reads only the new ones.
+// alertCache holds the alerts read from the node so far. An alert reports that an earlier payment
+// would get a different answer now. The node sends alerts oldest first, so each page load fetches
+// only the new ones.
 type alertCache struct {
 	mu         sync.Mutex
 	lastCursor uint64 // cursor of the last alert that was read
@@ -24,8 +24,8 @@ type alertCache struct {
 	lostAlerts uint64 // alerts that the node removed before they were read
 }
 
-// read reads the new alerts from the node, and returns all known alerts. It stops after briefWait,
-// because a page is waiting. If the node still has newer alerts then, isComplete is false.
+// read fetches new alerts from the node and returns all cached alerts. Because a page is waiting,
+// it gives up after briefWait and sets isComplete to false.
 func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,10 +47,10 @@ func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.A
 	return c.alerts[:len(c.alerts):len(c.alerts)], c.lostAlerts, isComplete, err
 }
 
-// alertGroup has the alerts with the same cause. The cause is a listing that would have changed the
-// answers to the payments, or a change of rules after which the payments can go on.
+// alertGroup holds alerts with the same cause. The cause is either a listing that would have
+// changed the earlier answers, or a rule change that lets stopped payments proceed.
 type alertGroup struct {
-	newest   *apiv1.Alert   // of all alerts in the group
+	newest   *apiv1.Alert   // the newest alert in the group
 	payments []*apiv1.Alert // the newest alert of each payment, newest first
 }
 
@@ -59,8 +59,8 @@ func (g *alertGroup) id() string { return groupID(g.newest) }
 
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
-// groupAlerts groups alerts by their cause, the group of the newest alert first. It leaves out an
-// alert that a payment can go on, if a listing has given a reason against the payment since then.
+// groupAlerts groups alerts by cause, newest group first. It drops a "payment can go on" alert if a
+// later alert reports a listing against the same payment.
 func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	type payment struct {
 		id, transaction string
@@ -95,18 +95,18 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	return groups
 }
 
-// paymentReleased is the kind of alerts about payments that rules had stopped and that can go on
+// paymentReleased is the alert kind for a payment that rules stopped earlier but would let through
 // now.
 const paymentReleased = "can_go_on"
 
-// wasLetThrough reports whether the payment was neither refused nor held when it was checked, so
-// money can have gone out.
+// wasLetThrough reports whether the payment was neither denied nor held when it was checked, so the
+// money may have been paid out.
 func wasLetThrough(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
 
-// state returns "listed", unless the newest alert reports that the listing has ended. Then it
-// returns the cause of the end, such as "withdrawn", or "lifted" if the alert has no cause.
+// state returns "listed" while the listing lasts. Once the newest alert reports its end, state
+// returns the cause, such as "withdrawn", or "lifted" if no cause is given.
 func (g *alertGroup) state() string {
 	switch {
 	case g.newest.What != "lifted":

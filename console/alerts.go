@@ -22,11 +22,10 @@ import (
 )
 
 const (
-	// groupsPerPage is the number of groups on the page of all alerts. paymentsPerGroup is the
-	// number of payments on the page of one group.
+	// groupsPerPage applies to the overview page, paymentsPerGroup to the page of a single group.
 	groupsPerPage, paymentsPerGroup = 20, 200
-	// firstPayments is the number of payments of each group on the page of all alerts.
-	firstPayments = 10
+	// previewPayments is how many payments the overview page shows for each group.
+	previewPayments = 10
 )
 
 type alertsView struct {
@@ -36,23 +35,22 @@ type alertsView struct {
 	Node   string
 }
 
-// alertView is an alertGroup as pages show it. CurrentState is "listed", or a word such as
-// suspended or withdrawn.
+// alertView is the template data for an alertGroup.
 type alertView struct {
 	ID, Title, Level, Advice string
-	CurrentState             string // from the alerts, or from the listing if it has changed since
-	Reason, State            string // as the node has the listing now; empty if not found
+	CurrentState             string // "listed", "suspended", "withdrawn", …
+	Reason, State            string // from the listing itself; empty if it was not found
 	AtMS                     int64  // time of the newest alert
 	Payments                 []alertPayment
 	Count                    int
-	Amounts                  []string // of payments that passed or can go on, by currency
-	CanGoOn                  string   // why these payments can go on; only after a change of rules
-	Listing                  string   // address of the listing's page
-	Subject                  string   // address of the subject's page
-	Number                   string   // the identifier, while the console remembers it
+	Amounts                  []string // totals by currency of passed or released payments
+	CanGoOn                  string   // why a rule change has released the payments
+	Listing                  string   // URL of the listing's page
+	Subject                  string   // URL of the subject's page
+	Number                   string   // the subject's raw identifier, if still in memory
 
 	Actions, Results field
-	Fault            *fault
+	Fault            *errorView
 	Done             string
 }
 
@@ -64,15 +62,15 @@ type alertPayment struct {
 
 func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 	newest := g.newest
-	view := alertView{ID: g.id(), Title: v.subject("", newest.Kind) + ", " + cmp.Or(v.riskType(newest.Code), strconv.Itoa(int(newest.Code))), Level: strconv.Itoa(int(newest.Level)),
+	view := alertView{ID: g.id(), Title: v.subjectLabel("", newest.Kind) + ", " + cmp.Or(v.riskType(newest.Code), strconv.Itoa(int(newest.Code))), Level: strconv.Itoa(int(newest.Level)),
 		Advice: newest.AdviceNow, CurrentState: g.state(), AtMS: newest.AtMs, Count: len(g.payments)}
 	if newest.What == paymentReleased {
 		view.Title, view.CanGoOn = v.either("Payments that can go on", "可继续的交易"), v.format(explain.ReleasedPayments(newest.Cause))
 	}
 	if newest.Token != nil {
 		subject := &apiv1.Subject{Kind: newest.Kind, Tokens: []*apiv1.AskedToken{newest.Token}}
-		query := url.Values{"subject": {subjectText(subject)}}
-		view.Listing, view.Subject, view.Number = address("listings/"+newest.Listing, query), address("about", query), v.console.identifiers.identifierOf(subject)
+		query := url.Values{"subject": {encodeSubject(subject)}}
+		view.Listing, view.Subject, view.Number = pageURL("listings/"+newest.Listing, query), pageURL("about", query), v.console.identifiers.lookup(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.payments {
@@ -84,7 +82,7 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
 	}
 	for _, p := range g.payments[:min(maxPayments, len(g.payments))] {
-		payment := alertPayment{Transaction: p.TransactionId, AdviceThen: p.AdviceThen, AdviceNow: p.AdviceNow, CheckedMS: p.CheckedAtMs, Address: address("decisions", decisionsAbout(p)), Rules: strings.Join(p.Rules, ", ")}
+		payment := alertPayment{Transaction: p.TransactionId, AdviceThen: p.AdviceThen, AdviceNow: p.AdviceNow, CheckedMS: p.CheckedAtMs, Address: pageURL("decisions", decisionsQuery(p)), Rules: strings.Join(p.Rules, ", ")}
 		if p.Amount != 0 {
 			payment.Amount = client.AmountText(p.Amount, p.Currency)
 		}
@@ -93,14 +91,14 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 	return view
 }
 
-// decisionsAbout returns the search that finds the decisions about a payment. It searches by the
-// payment's number or, if there is none, by the time of the check.
-func decisionsAbout(a *apiv1.Alert) url.Values {
+// decisionsQuery returns the query that finds the recorded decisions for the alert's payment. It
+// searches by transaction id or, if there is none, by the time of the check.
+func decisionsQuery(a *apiv1.Alert) url.Values {
 	if a.TransactionId != "" {
 		return url.Values{"transaction": {a.TransactionId}}
 	}
-	at := time.UnixMilli(a.CheckedAtMs)
-	return url.Values{"from": {at.Add(-time.Second).Format(time.RFC3339)}, "to": {at.Add(2 * time.Second).Format(time.RFC3339)}}
+	checkedAt := time.UnixMilli(a.CheckedAtMs)
+	return url.Values{"from": {checkedAt.Add(-time.Second).Format(time.RFC3339)}, "to": {checkedAt.Add(2 * time.Second).Format(time.RFC3339)}}
 }
 
 func (c *Console) alertsPage(v *visit) error {
@@ -116,37 +114,37 @@ func (c *Console) alertsPage(v *visit) error {
 		page.Notes = append(page.Notes, v.translate("Alerts that the node had removed before they were read: %d.", lostAlerts))
 	}
 	groups := groupAlerts(alerts)
-	from, _ := strconv.Atoi(v.URL.Query().Get("from")) // no number means the first page
-	from = max(0, min(from, len(groups)))
-	shownGroups := groups[from:min(from+groupsPerPage, len(groups))]
+	offset, _ := strconv.Atoi(v.URL.Query().Get("from")) // defaults to the first page
+	offset = max(0, min(offset, len(groups)))
+	shownGroups := groups[offset:min(offset+groupsPerPage, len(groups))]
 	for _, g := range shownGroups {
-		page.Groups = append(page.Groups, v.alertView(g, firstPayments))
+		page.Groups = append(page.Groups, v.alertView(g, previewPayments))
 	}
-	if from+groupsPerPage < len(groups) {
-		page.Next = "alerts?from=" + strconv.Itoa(from+groupsPerPage)
+	if offset+groupsPerPage < len(groups) {
+		page.Next = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
 	}
 	c.addCurrentStates(v, shownGroups, page.Groups)
-	return v.show(http.StatusOK, "alerts.html", "Look-back alerts", address("alerts", v.URL.Query()), page)
+	return v.show(http.StatusOK, "alerts.html", "Look-back alerts", pageURL("alerts", v.URL.Query()), page)
 }
 
-// addCurrentStates adds the current state and the note of each listing. If they do not arrive
-// within briefWait, the page is shown without them.
+// addCurrentStates looks up each group's listing and copies its state and note into views. Lookups
+// that take longer than briefWait are skipped.
 func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alertView) {
-	ctx, stop := context.WithTimeout(v.Context(), briefWait)
-	defer stop()
-	var group errgroup.Group
-	group.SetLimit(8)
+	ctx, cancel := context.WithTimeout(v.Context(), briefWait)
+	defer cancel()
+	var lookups errgroup.Group
+	lookups.SetLimit(8)
 	for i, g := range groups {
 		if g.newest.Token == nil {
 			continue
 		}
-		group.Go(func() error {
-			list, err := c.node.ListingsOf(ctx, g.newest.Kind, []*apiv1.AskedToken{g.newest.Token})
-			index := slices.IndexFunc(list, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing })
+		lookups.Go(func() error {
+			listings, err := c.node.ListingsOf(ctx, g.newest.Kind, []*apiv1.AskedToken{g.newest.Token})
+			index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing })
 			if err != nil || index < 0 {
 				return nil //nolint:nilerr // the page is useful without this state
 			}
-			listing := list[index]
+			listing := listings[index]
 			views[i].State, views[i].Reason = listing.State, cmp.Or(v.either(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
 			if !slices.Contains(currentStates, listing.State) || listing.State == risk.Suspended.String() {
 				views[i].CurrentState = listing.State
@@ -154,16 +152,16 @@ func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alert
 			return nil
 		})
 	}
-	_ = group.Wait()
+	_ = lookups.Wait()
 }
 
-// findAlertGroup finds the alerts of the listing or change of rules that the address names.
+// findAlertGroup returns the group whose id is in the request path.
 func (c *Console) findAlertGroup(v *visit) (*alertGroup, error) {
-	list, _, _, err := c.alerts.read(v.Context(), c.node)
+	alerts, _, _, err := c.alerts.read(v.Context(), c.node)
 	if err != nil {
 		return nil, err
 	}
-	groups := groupAlerts(list)
+	groups := groupAlerts(alerts)
 	index := slices.IndexFunc(groups, func(g *alertGroup) bool { return g.id() == v.PathValue("listing") })
 	if index < 0 {
 		return nil, newPageError("节点已不再保留该名单记录的提醒，请在“决策记录”中查找相关交易", "listing: the node has no alert about it any more; look for the payments under Decisions")
@@ -173,7 +171,7 @@ func (c *Console) findAlertGroup(v *visit) (*alertGroup, error) {
 
 func (c *Console) alertPage(v *visit) error { return c.showAlert(v, "", nil) }
 
-func (c *Console) showAlert(v *visit, confirmation string, fault error) error {
+func (c *Console) showAlert(v *visit, confirmation string, formErr error) error {
 	group, err := c.findAlertGroup(v)
 	if err != nil {
 		return err
@@ -181,19 +179,19 @@ func (c *Console) showAlert(v *visit, confirmation string, fault error) error {
 	views := []alertView{v.alertView(group, paymentsPerGroup)}
 	c.addCurrentStates(v, []*alertGroup{group}, views)
 	page := &views[0]
-	page.Actions = field{Name: "action", Words: advices()}
+	page.Actions = field{Name: "action", Words: adviceNames()}
 	page.Results = field{Name: "result", Words: client.PaymentResults}
-	page.Fault, page.Done = v.faultOf(fault), confirmation
+	page.Fault, page.Done = v.explainError(formErr), confirmation
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "alert.html", "Look-back alert", "alerts/"+page.ID, page)
 }
 
-// handleAlert handles the two forms on the page of an alert. One form reports to the network how
-// the institution acted on the listing. The other form records at the institution's own nodes how
-// payments ended.
+// handleAlert handles both forms on an alert's page. The action form tells the network how the
+// institution acted on the listing. The result form records the outcome of payments on the
+// institution's own nodes.
 func (c *Console) handleAlert(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -254,7 +252,7 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 		if r.Error == "" {
 			continue
 		}
-		decision, err := c.findAnswer(v.Context(), group, outcomes[i].TransactionId)
+		decision, err := c.findAlertedDecision(v.Context(), group, outcomes[i].TransactionId)
 		if err == nil && decision == nil {
 			err = errors.New(r.Error)
 		}
@@ -268,10 +266,9 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 	return v.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAnswer returns the answer that the alerts are about, if several payments have the same
-// transaction id. It returns nil if only one payment has this id, because the id then identifies
-// the payment.
-func (c *Console) findAnswer(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
+// findAlertedDecision picks the decision that the group's alerts refer to when several payments share a
+// transaction id. It returns nil if the id is unambiguous.
+func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	answers, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.OnePayment(answers) {
 		return nil, err
@@ -287,7 +284,7 @@ func (c *Console) findAnswer(ctx context.Context, group *alertGroup, transaction
 	return matching[0], nil
 }
 
-func (c *Console) alertsSheet(v *visit) error {
+func (c *Console) alertsCSV(v *visit) error {
 	alerts, _, isComplete, err := c.alerts.read(v.Context(), c.node)
 	for err == nil && !isComplete {
 		alerts, _, isComplete, err = c.alerts.read(v.Context(), c.node)
@@ -295,7 +292,7 @@ func (c *Console) alertsSheet(v *visit) error {
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Time"), v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("What happened"), v.translate("Transaction id"), v.translate("Checked"), v.translate("Amount"), v.translate("Currency"), v.translate("Advice then"), v.translate("Advice now"), v.either("Rules that had stopped it", "当时拦截的规则")}}
+	table := [][]string{{v.translate("Time"), v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("What happened"), v.translate("Transaction id"), v.translate("Checked"), v.translate("Amount"), v.translate("Currency"), v.translate("Advice then"), v.translate("Advice now"), v.either("Rules that had stopped it", "当时拦截的规则")}}
 	for _, a := range slices.Backward(alerts) {
 		amount, currency := "", a.Currency
 		if a.Amount != 0 {
@@ -305,7 +302,7 @@ func (c *Console) alertsSheet(v *visit) error {
 		if a.What == paymentReleased {
 			event = paymentReleased
 		}
-		sheet = append(sheet, []string{formatTime(a.AtMs), idCell(a.Listing), v.subject("", a.Kind), v.riskType(a.Code), v.word(event), a.TransactionId, formatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
+		table = append(table, []string{formatTime(a.AtMs), idCell(a.Listing), v.subjectLabel("", a.Kind), v.riskType(a.Code), v.word(event), a.TransactionId, formatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
 	}
-	return v.sendSheet("alerts", sheet)
+	return v.sendCSV("alerts", table)
 }

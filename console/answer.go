@@ -58,9 +58,9 @@ type exitView struct {
 	EN, ZH   apiv1.AnswerExit
 }
 
-// answerOf prepares an answer for a page. Subjects has the names of the checked subjects, in the
+// newAnswerView prepares an answer for a page. Subjects has the names of the checked subjects, in the
 // order of the check.
-func (c *Console) answerOf(v *visit, response *apiv1.CheckResponse, subjects []string) *answerView {
+func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subjects []string) *answerView {
 	a := &answerView{Answer: apiv1.AnswerOf(response)}
 	subjectName := func(i int32) string {
 		if i < 0 || int(i) >= len(subjects) {
@@ -74,7 +74,7 @@ func (c *Console) answerOf(v *visit, response *apiv1.CheckResponse, subjects []s
 	set := c.rulesOf(v, a.RulesVersion)
 	for _, r := range a.Answer.Reasons {
 		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: v.riskType(r.Code), Text: v.either(r.Text, r.TextZH)}
-		if r.Listing != "" && hasHan(r.Text) { // the note is in Chinese, and TextZH is only a general text
+		if r.Listing != "" && containsChinese(r.Text) { // the note is in Chinese, and TextZH is only a general text
 			reason.Text = r.Text
 		}
 		if r.Subject != nil {

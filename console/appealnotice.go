@@ -12,14 +12,14 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// noticeView is the notice that explains an appeal to a merchant whose payment was stopped. It is
-// printed in the language of the merchant, and does not name the reporter.
+// noticeView is a printable notice that tells a merchant how to appeal a stopped payment. It is in
+// the merchant's language and does not reveal which institution reported the merchant.
 type noticeView struct {
 	Language  string // language of the notice, as a BCP 47 tag
 	Title     string
 	Sections  []noticeSection
-	Other     string // address of this page in the other language
-	Objection string // address of the form for an objection, or empty
+	Other     string // URL of this page in the other language
+	Objection string // URL of the objection form, or empty
 	Forbidden bool   // the law forbids a notice
 }
 
@@ -29,12 +29,12 @@ type noticeSection struct {
 	Lines    []string
 }
 
-// showNotice shows the page with the notice about an answer. Only the notice is printed, with the
-// receipts of an objection. The address noticeAddress opens this page now. The address
-// sharedAddress also works later and for colleagues; it is empty if there is none.
-func (d *complaintDesk) showNotice(v *visit, decision *apiv1.Decision, noticeAddress, sharedAddress string) error {
+// showNotice renders the appeal notice for a decision, including the receipts of an objection if
+// one was filed. noticeAddress is the URL of this page in the current session. sharedAddress is a
+// permanent URL that colleagues can open too, or empty.
+func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, noticeAddress, sharedAddress string) error {
 	query := v.URL.Query()
-	noticeLocale := localeOf(query.Get("in"))
+	noticeLocale := parseLocale(query.Get("in"))
 	if !query.Has("in") {
 		noticeLocale = v.locale
 	}
@@ -42,10 +42,10 @@ func (d *complaintDesk) showNotice(v *visit, decision *apiv1.Decision, noticeAdd
 	var receipts []string
 	if number := query.Get("objection"); number != "" {
 		otherQuery.Set("objection", number)
-		receipts = d.objections.receiptsOf(number)
+		receipts = h.objections.receipts(number)
 	}
-	page := &noticeView{Language: noticeLocale.tag(), Other: address(noticeAddress, otherQuery)}
-	notice, err := client.NoticeOf(decision, d.node.Profile().Institution, receipts, noticeLocale.chinese)
+	page := &noticeView{Language: noticeLocale.tag(), Other: pageURL(noticeAddress, otherQuery)}
+	notice, err := client.NoticeOf(decision, h.node.Profile().Institution, receipts, noticeLocale.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
 		page.Forbidden = true
 		return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)
@@ -66,42 +66,42 @@ func (d *complaintDesk) showNotice(v *visit, decision *apiv1.Decision, noticeAdd
 		page.Sections = append(page.Sections, section)
 	}
 	if _, err := client.OpenListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
-		page.Objection = address("complaints/new", url.Values{"decision": {decision.Id}})
+		page.Objection = pageURL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
 	return v.show(http.StatusOK, "wayout.html", "Notice for the person", sharedAddress, page)
 }
 
-// answerNotice shows the notice about a check that the console remembers. If the node has stored
-// the answer, the notice uses this record, because it has more details.
-func (d *complaintDesk) answerNotice(v *visit) error {
+// answerNotice shows the notice for a check made in this session. It prefers the decision stored on
+// the node, which has more details.
+func (h *complaintHandlers) answerNotice(v *visit) error {
 	number, err := strconv.Atoi(v.PathValue("number"))
 	if err != nil {
 		return errNoPage
 	}
-	a := d.checks.get(number)
-	if a == nil || a.answer == nil {
+	check := h.checks.get(number)
+	if check == nil || check.answer == nil {
 		return errForgottenCheck
 	}
-	decision := &apiv1.Decision{Answer: a.answer, AtMs: wallclock.Now().UnixMilli(), Payment: &apiv1.Payment{}}
-	for _, f := range a.form.Payment {
+	decision := &apiv1.Decision{Answer: check.answer, AtMs: wallclock.Now().UnixMilli(), Payment: &apiv1.Payment{}}
+	for _, f := range check.form.Payment {
 		if f.Name == "transaction_id" {
 			decision.Payment.TransactionId = f.Value
 		}
 	}
-	if a.answer.DecisionId != "" {
-		if storedDecision, err := d.node.Decision(v.Context(), a.answer.DecisionId); err == nil {
+	if check.answer.DecisionId != "" {
+		if storedDecision, err := h.node.Decision(v.Context(), check.answer.DecisionId); err == nil {
 			decision = storedDecision
 		}
 	}
-	return d.showNotice(v, decision, "ask/"+v.PathValue("number")+"/appeal", "")
+	return h.showNotice(v, decision, "ask/"+v.PathValue("number")+"/appeal", "")
 }
 
-// decisionNotice shows the notice about an earlier answer.
-func (d *complaintDesk) decisionNotice(v *visit) error {
-	decision, err := d.decisionInAddress(v)
+// decisionNotice shows the notice for a stored decision.
+func (h *complaintHandlers) decisionNotice(v *visit) error {
+	decision, err := h.decisionFromURL(v)
 	if err != nil {
 		return err
 	}
 	noticeAddress := "decisions/" + decision.Id + "/appeal"
-	return d.showNotice(v, decision, noticeAddress, noticeAddress)
+	return h.showNotice(v, decision, noticeAddress, noticeAddress)
 }

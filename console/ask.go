@@ -139,13 +139,13 @@ type subjectView struct {
 type askView struct {
 	Form     *askForm
 	Subjects []subjectView
-	Fault    *fault
+	Fault    *errorView
 	Answer   *answerView
 	Number   string // number under which the console remembers the check
 }
 
 func (v *visit) showForm(status int, form *askForm, sharedAddress string, answer *answerView, err error) error {
-	page := askView{Form: form, Number: v.PathValue("number"), Fault: v.faultOf(err), Answer: answer}
+	page := askView{Form: form, Number: v.PathValue("number"), Fault: v.explainError(err), Answer: answer}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
 	}
@@ -187,19 +187,19 @@ func (c *Console) answerPage(v *visit) error {
 	case check == nil:
 		return errForgottenCheck
 	case check.err != nil:
-		return v.showForm(statusOf(check.err), check.form, "", nil, check.err)
+		return v.showForm(httpStatus(check.err), check.form, "", nil, check.err)
 	case check.answer == nil:
 		return v.showForm(http.StatusOK, check.form, "", nil, nil)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
-		subjects = append(subjects, v.subject(s.Role, s.Kind)+" "+s.Value)
+		subjects = append(subjects, v.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
 	sharedAddress := ""
 	if check.answer.DecisionId != "" {
 		sharedAddress = "decisions/" + check.answer.DecisionId
 	}
-	answer := c.answerOf(v, check.answer, subjects)
+	answer := c.newAnswerView(v, check.answer, subjects)
 	answer.Device = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
 	return v.showForm(http.StatusOK, check.form, sharedAddress, answer, nil)
 }

@@ -10,36 +10,36 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// auditLedger reads the ledger for an auditor, who trusts no node and therefore verifies what nodes
-// return. A page or a task opens an auditLedger, and closes it at its end.
+// auditLedger reads the ledger for an auditor. It trusts no node and verifies every response. Each
+// page or task opens its own auditLedger and closes it when done.
 type auditLedger interface {
 	Checkpoint(ctx context.Context) (*audit.Signed, error)
-	// Nodes returns the nodes of the network, as one of them lists them.
+	// Nodes returns the network's nodes as reported by one node.
 	Nodes(ctx context.Context) ([]*apiv1.Node, error)
 	Verify(ctx context.Context, v audit.Verification) (*audit.Account, error)
-	// Back returns the entries in a span of the ledger that match the filter, the newest first, but
-	// at most maxLines. It reads at most maxLeaves leaves, and also returns the part of the span
-	// that it has not read.
+	// Back reads a span of the ledger backwards and returns the entries that match the filter. It
+	// stops after maxLines matches or maxLeaves entries, and also returns the unread part of the
+	// span.
 	Back(ctx context.Context, signed *audit.Signed, span audit.Span, filter audit.Filter, maxLines, maxLeaves int) ([]*audit.Line, audit.Span, error)
 	SizeAt(ctx context.Context, signed *audit.Signed, at time.Time) (uint64, error)
 	Entry(ctx context.Context, signed *audit.Signed, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
-	// Then rebuilds the state that the network had at a size of the ledger. The result answers
-	// checks as they were answered at the time at. The file keys has the keys from which tokens of
-	// closed epochs were made. It is not needed if no epoch is closed.
-	Then(ctx context.Context, signed *audit.Signed, size uint64, at time.Time, keys string, progress func(done, of uint64)) (restoredNetwork, error)
+	// Then rebuilds the network's state at the given ledger size. The result answers checks as of
+	// the given time. keyFile holds retired token keys, and is needed only if a key has been
+	// retired.
+	Then(ctx context.Context, signed *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 
 // restoredNetwork is an earlier state of the network, which answers checks.
 type restoredNetwork interface {
-	// Ask can return both an answer and a [*audit.UnknownAnswerError]. The original answer is then
-	// not known any more, and the returned answer follows from the data that is left.
+	// Ask may return both an answer and a [*audit.UnknownAnswerError]. In that case the original
+	// answer cannot be reconstructed, and the returned answer is based on the remaining data.
 	Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Close() error
 }
 
-// openAuditLedger opens the ledger with a profile. Tests replace this function.
+// openAuditLedger is a variable so that tests can replace it.
 var openAuditLedger = func(profile *client.Profile) (auditLedger, error) {
 	session, err := audit.Open(profile)
 	if err != nil {
@@ -57,8 +57,8 @@ func (l *profileLedger) Prove(ctx context.Context, index uint64) ([]byte, error)
 	return audit.Prove(ctx, l.Log, &index, nil)
 }
 
-func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size uint64, at time.Time, file string, progress func(done, of uint64)) (restoredNetwork, error) {
-	keys, err := l.TokenKeys(ctx, file)
+func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error) {
+	keys, err := l.TokenKeys(ctx, keyFile)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size
 	return restored, nil
 }
 
-// parseListingID parses the id of a listing. It returns the zero id for an empty text.
+// parseListingID parses a listing id. An empty text yields the zero id.
 func parseListingID(text string) (risk.ListingID, error) {
 	if text == "" {
 		return risk.ListingID{}, nil

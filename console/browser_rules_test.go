@@ -54,8 +54,8 @@ func (phone *phoneBrowser) checkAccessible(name string, rules ...string) {
 	phone.t.Helper()
 	phone.run(chromedp.Evaluate[chromedp.Void]("window.folded = [...document.querySelectorAll('details:not([open])')]; folded.forEach(d => d.open = true)"))
 	defer phone.run(chromedp.Evaluate[chromedp.Void]("folded.forEach(d => d.open = false)"))
-	for _, fault := range runAction(phone, chromedp.Evaluate[[]string](findTooWide)) {
-		phone.t.Errorf("%s: is wider than the phone: %s", name, fault)
+	for _, formErr := range runAction(phone, chromedp.Evaluate[[]string](findTooWide)) {
+		phone.t.Errorf("%s: is wider than the phone: %s", name, formErr)
 	}
 	script, err := os.ReadFile(axe)
 	if err != nil {
@@ -66,8 +66,8 @@ func (phone *phoneBrowser) checkAccessible(name string, rules ...string) {
 	if err != nil {
 		phone.t.Fatal(err)
 	}
-	for _, fault := range runAction(phone, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxe, list), chromedp.EvalAwaitPromise)) {
-		phone.t.Errorf("%s: %s", name, fault)
+	for _, formErr := range runAction(phone, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxe, list), chromedp.EvalAwaitPromise)) {
+		phone.t.Errorf("%s: %s", name, formErr)
 	}
 }
 

@@ -103,7 +103,7 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 	}
 	// A form for an identifier offers these roles, such as payee.
 	for _, role := range identifierChoices.Roles {
-		if name := (locale{chinese: true}).subject(role, ""); name == "" || name == role {
+		if name := (locale{chinese: true}).subjectLabel(role, ""); name == "" || name == role {
 			t.Errorf("role %s is called %q", role, name)
 		}
 	}
@@ -140,10 +140,10 @@ func TestColumnFlagIsReplacedByNameOfField(t *testing.T) {
 
 func TestFormErrorsOnChinesePagesAreOnlyInChinese(t *testing.T) {
 	l := locale{chinese: true}
-	if got := l.faultOf(errors.Join(errNoReason, errNoOrderAmount)); *got != (fault{Text: "请选择原因；请核实并填写订单总金额"}) {
+	if got := l.explainError(errors.Join(errNoReason, errNoOrderAmount)); *got != (errorView{Text: "请选择原因；请核实并填写订单总金额"}) {
 		t.Errorf("the page shows two errors of the console as %q", got)
 	}
-	if got := l.faultOf(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
+	if got := l.explainError(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
 		t.Errorf("the page hides an error that does not come from the console: %q", got)
 	}
 }

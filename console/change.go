@@ -13,11 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// approvalProtocol is the first protocol in which a new rule set needs two persons, one person can
-// restore an earlier set, and single rules can be turned off.
+// approvalProtocol is the protocol version that introduced two-person approval of rule sets,
+// one-person rollback, and turning off single rules.
 const approvalProtocol = 5
 
-// maxOffHours is the longest time for which a rule can be turned off.
+// maxOffHours limits how long a rule can be turned off.
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func (c *Console) changePage(v *visit) error {
@@ -39,10 +39,8 @@ func (c *Console) changeRules(v *visit) error {
 	return c.signOrder(v, order)
 }
 
-// ruleOrder reads a change of the active rules from a form. An order is a command of the hub that a
-// person still has to confirm. The form has the version of the rule set that was active when the
-// person opened the page. If another set is active now, ruleOrder returns an error, because the
-// person has not seen that set.
+// ruleOrder builds a change to the active rules from form values, for the user to confirm and sign.
+// It fails if the active rule set has changed since the user opened the page.
 func (c *Console) ruleOrder(v *visit, values url.Values) (*hubOrder, error) {
 	network, err := c.node.Network(v.Context())
 	if err != nil {
@@ -56,25 +54,25 @@ func (c *Console) ruleOrder(v *visit, values url.Values) (*hubOrder, error) {
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
 		return nil, errors.New(v.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
 	}
-	order := &hubOrder{Title: "Change the rules in force", action: "rules/change", back: "rules", needsQuorum: values.Get("quorate") != ""}
+	order := &hubOrder{Title: "Change the rules in force", action: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")
 	order.hidden = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
 	switch action {
 	case "activate", "restore":
-		return order, c.orderActivation(v, order, values, network, sets)
+		return order, c.prepareActivation(v, order, values, network, sets)
 	case "off", "on":
 		if network.Protocol < approvalProtocol {
 			return nil, errors.New(v.translate("protocol: to turn single rules off takes protocol %d; publish a rule set without the rule", approvalProtocol))
 		}
-		return order, c.orderSwitch(v, order, values, sets)
+		return order, c.prepareRuleSwitch(v, order, values, sets)
 	}
 	return nil, errNoPage
 }
 
-// orderActivation prepares the command that activates a rule set. A set that was active before
-// needs only one key.
-func (c *Console) orderActivation(v *visit, order *hubOrder, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
-	version, err := v.versionOf("version", values.Get("version"), sets)
+// prepareActivation fills in the command that activates a rule set. Reactivating an earlier set needs
+// only one signature.
+func (c *Console) prepareActivation(v *visit, order *hubOrder, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
+	version, err := v.parseVersion("version", values.Get("version"), sets)
 	if err != nil {
 		return err
 	}
@@ -93,18 +91,18 @@ func (c *Console) orderActivation(v *visit, order *hubOrder, values url.Values, 
 		}
 		return nil
 	}
-	order.params, order.needsQuorum, order.trial = &risk.ActivateRules{Version: version}, true, c.trialOf(source)
+	order.params, order.needsQuorum, order.trial = &risk.ActivateRules{Version: version}, true, c.lastTrial(source)
 	return nil
 }
 
-// orderSwitch prepares the command that turns one rule off for some hours, or on again.
-func (c *Console) orderSwitch(v *visit, order *hubOrder, values url.Values, sets *apiv1.RuleSetsResponse) error {
+// prepareRuleSwitch fills in the command that turns one rule off for some hours, or back on.
+func (c *Console) prepareRuleSwitch(v *visit, order *hubOrder, values url.Values, sets *apiv1.RuleSetsResponse) error {
 	rule := values.Get("rule")
 	if _, err := explain.RuleInForce(v.Context(), c.node, sets.Active, rule); err != nil && values.Get("do") == "off" {
 		return err
 	}
 	order.hidden = append(order.hidden, field{Name: "rule", Value: rule})
-	order.back = "rules#rule-" + url.PathEscape(rule) // the row of the rule
+	order.resultURL = "rules#rule-" + url.PathEscape(rule) // scrolls to the rule's row
 	if values.Get("do") == "on" {
 		if !slices.ContainsFunc(sets.Off, func(off *apiv1.RuleOff) bool { return off.Rule == rule }) {
 			return errors.New(v.translate("rule: %s is not off", rule))

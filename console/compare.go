@@ -19,7 +19,7 @@ type compareView struct {
 	*diffView
 }
 
-// diffView is the difference between two rule sets: a summary in words, and each change.
+// diffView describes how two rule sets differ, as a summary and a list of changes.
 type diffView struct {
 	Same    bool
 	Summary []string
@@ -47,7 +47,7 @@ func (l locale) fieldName(name string) string {
 	return l.translate("Reason, in Chinese")
 }
 
-func (l locale) diffOf(before, after *rules.Set) *diffView {
+func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 	view := &diffView{Summary: l.formatAll(explain.Summary(before, after))}
 	diff := explain.Compare(before, after)
 	ruleText := func(set *rules.Set, id string) string {
@@ -66,9 +66,9 @@ func (l locale) diffOf(before, after *rules.Set) *diffView {
 		case "advice":
 			valueBefore, valueAfter = l.word(valueBefore), l.word(valueAfter)
 		case "mode":
-			valueBefore, valueAfter = l.mode(valueBefore), l.mode(valueAfter)
+			valueBefore, valueAfter = l.modeName(valueBefore), l.modeName(valueAfter)
 		case "phases":
-			valueBefore, valueAfter = l.phasesOf(before, c.Rule), l.phasesOf(after, c.Rule)
+			valueBefore, valueAfter = l.formatPhases(before, c.Rule), l.formatPhases(after, c.Rule)
 		}
 		view.Changes = append(view.Changes, changeRow{c.Rule, l.fieldName(c.Field), valueBefore, valueAfter})
 	}
@@ -76,16 +76,16 @@ func (l locale) diffOf(before, after *rules.Set) *diffView {
 	return view
 }
 
-// mode returns the name of a rule's mode. Shadow mode has a text of its own, because Chinese has
-// another word for institutions in the stage "shadow".
-func (l locale) mode(name string) string {
+// modeName translates the name of a rule's mode. "shadow" needs a special case: it is also an
+// institution's admission stage, and Chinese uses different words for the two.
+func (l locale) modeName(name string) string {
 	if name == "shadow" {
 		return l.translate("in shadow mode")
 	}
 	return l.word(name)
 }
 
-func (l locale) phasesOf(set *rules.Set, id string) (text string) {
+func (l locale) formatPhases(set *rules.Set, id string) (text string) {
 	index := slices.IndexFunc(set.Rules, func(r *rules.Rule) bool { return r.ID == id })
 	for i, name := range set.Rules[index].PhaseNames() {
 		if i > 0 {
@@ -96,8 +96,8 @@ func (l locale) phasesOf(set *rules.Set, id string) (text string) {
 	return text
 }
 
-// readSet returns the source of a published rule set, and the parsed set.
-func (c *Console) readSet(v *visit, version uint32) ([]byte, *rules.Set, error) {
+// readRuleSet returns a published rule set, both as source and parsed.
+func (c *Console) readRuleSet(v *visit, version uint32) ([]byte, *rules.Set, error) {
 	source, err := c.node.RuleSource(v.Context(), version)
 	if err != nil {
 		return nil, nil, err
@@ -109,8 +109,9 @@ func (c *Console) readSet(v *visit, version uint32) ([]byte, *rules.Set, error) 
 	return source, set, nil
 }
 
-// versionOf reads the number of a rule set that was published.
-func (v *visit) versionOf(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
+// parseVersion parses a rule set version and verifies that it was published. name is the form field,
+// for the error message.
+func (v *visit) parseVersion(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
 		return 0, errors.New(v.translate("%s: there is no rule set %q; choose one from the history", name, text))
@@ -118,8 +119,8 @@ func (v *visit) versionOf(name, text string, sets *apiv1.RuleSetsResponse) (uint
 	return uint32(number), nil
 }
 
-// readComparison compares the two rule sets that the address names. Without names, it compares the
-// active set with the set before it.
+// readComparison compares the two rule sets given in the query. By default it compares the active
+// set with its predecessor.
 func (c *Console) readComparison(v *visit) (*compareView, error) {
 	sets, err := c.node.RuleSets(v.Context())
 	if err != nil {
@@ -145,27 +146,27 @@ func (c *Console) readComparison(v *visit) (*compareView, error) {
 	if view.From.Value == "" {
 		view.From.Value = fmt.Sprint(newest)
 		if view.To.Value == view.From.Value {
-			view.From.Value = fmt.Sprint(setBefore(sets, newest))
+			view.From.Value = fmt.Sprint(previousVersion(sets, newest))
 		}
 	}
 	var parsedSets [2]*rules.Set
 	for i, f := range []field{view.From, view.To} {
-		version, err := v.versionOf(f.Name, f.Value, sets)
+		version, err := v.parseVersion(f.Name, f.Value, sets)
 		if err != nil {
 			return nil, err
 		}
-		if _, parsedSets[i], err = c.readSet(v, version); err != nil {
+		if _, parsedSets[i], err = c.readRuleSet(v, version); err != nil {
 			return nil, err
 		}
 	}
-	view.diffView = v.diffOf(parsedSets[0], parsedSets[1])
+	view.diffView = v.diffRuleSets(parsedSets[0], parsedSets[1])
 	return view, nil
 }
 
-// setBefore returns the version of the rule set that was published before another one. For the
-// first set, it returns the newest one, because the page then shows what restoring the first set
+// previousVersion returns the version that precedes the given one. The first version has no predecessor,
+// so previousVersion returns the newest instead. The page then shows what a rollback to the first version
 // would change.
-func setBefore(sets *apiv1.RuleSetsResponse, version uint32) (before uint32) {
+func previousVersion(sets *apiv1.RuleSetsResponse, version uint32) (before uint32) {
 	newest := version
 	for _, set := range sets.RuleSets {
 		newest = max(newest, set.Version)
@@ -181,17 +182,17 @@ func (c *Console) comparePage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.show(http.StatusOK, "compare.html", "Compare rule sets", address("rules/compare", v.URL.Query()), view)
+	return v.show(http.StatusOK, "compare.html", "Compare rule sets", pageURL("rules/compare", v.URL.Query()), view)
 }
 
-func (c *Console) compareSheet(v *visit) error {
+func (c *Console) compareCSV(v *visit) error {
 	view, err := c.readComparison(v)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Rule"), v.translate("What changes"), v.translate("Before"), v.translate("After")}}
+	table := [][]string{{v.translate("Rule"), v.translate("What changes"), v.translate("Before"), v.translate("After")}}
 	for _, row := range view.Changes {
-		sheet = append(sheet, []string{row.Rule, row.What, row.Before, row.After})
+		table = append(table, []string{row.Rule, row.What, row.Before, row.After})
 	}
-	return v.sendSheet("rules-"+view.From.Value+"-"+view.To.Value, sheet)
+	return v.sendCSV("rules-"+view.From.Value+"-"+view.To.Value, table)
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// complaintView is one complaint (a person's objection to a listing) with all its steps.
+// complaintView is the page of one complaint with all its steps. A complaint is a listed person's
+// objection to the listing. The institution that reported the listing answers first, then the hub
+// decides.
 type complaintView struct {
 	complaintRow
 	Basis             string
@@ -22,19 +24,19 @@ type complaintView struct {
 	MissingAnswerText string // what happens if nobody answers
 	IsHub             bool
 	PossibleAnswers   []option // answers that this institution can give now
-	// Readers is a field for the hub. It has the institutions that the hub can allow to read the
-	// person's words.
+	// Readers lets the hub choose another institution that may read the complaint's encrypted
+	// texts.
 	Readers field
-	Act     string // the answer that the person has chosen
-	Receipt string // the person's receipt, with which the hub accepts an answer
-	Passed  bool   // an answer was just passed to the hub
+	Act     string // the answer that the user has chosen
+	Receipt string // the complainant's receipt; see NeedsReceipt
+	Passed  bool   // an answer was just forwarded to the hub
 	Note    string
-	Papers  []keptPaper
-	Key     *keyNotice // warning that the sealing key is missing, or nil
-	Sealed  string     // how to get the texts that the profile cannot decrypt
+	Papers  []hiddenPaper
+	Key     *keyNotice // warning that the encryption key is missing, or nil
+	Sealed  string     // how to get access to texts that cannot be decrypted
 	Draft   string     // id of a decision that an auditor still has to sign
 	Refused string
-	Fault   *fault
+	Fault   *errorView
 }
 
 type complaintStep struct {
@@ -48,75 +50,76 @@ var stepTexts = []field{{Name: "open", Label: "Somebody objects"}, {Name: "conce
 	{Name: "uphold", Label: "The hub decides: the listing stays"}, {Name: "amend", Label: "The hub decides: the listing stays, with milder advice"}, {Name: "overturn", Label: "The hub decides: the listing ends"},
 	{Name: "share", Label: "More institutions can read the text"}}
 
-func (d *complaintDesk) complaintPage(v *visit) error {
-	return d.showComplaint(v, &complaintView{}, nil)
+func (h *complaintHandlers) complaintPage(v *visit) error {
+	return h.showComplaint(v, &complaintView{}, nil)
 }
 
-// enteredAnswer returns a page with the person's entries in a form, so that the person does not
-// have to type them again.
+// enteredAnswer returns a page prefilled from a submitted form, so that the user need not retype
+// anything.
 func enteredAnswer(form url.Values) *complaintView {
-	papers, _ := parseKeptPapers(form) // after an error, the person chooses the papers again
-	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, Act: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: keepPapers(papers)}
+	papers, _ := parseHiddenPapers(form) // on error, the user must select the files again
+	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, Act: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
 }
 
-// findComplaint reads the complaint with an id that a person or a page has named.
-func (d *complaintDesk) findComplaint(v *visit, text string) (*apiv1.Complaint, error) {
-	id, err := risk.ParseID(text)
+// findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
+// ledger size that the node must have reached.
+func (h *complaintHandlers) findComplaint(v *visit, idText string) (*apiv1.Complaint, error) {
+	id, err := risk.ParseID(idText)
 	if err != nil {
 		return nil, errNoPage
 	}
-	size, _ := strconv.ParseUint(v.URL.Query().Get("size"), 10, 64) // without a number, any state of the ledger is new enough
-	return d.node.Complaint(v.Context(), id.String(), size)
+	minSize, _ := strconv.ParseUint(v.URL.Query().Get("size"), 10, 64) // zero accepts any size
+	return h.node.Complaint(v.Context(), id.String(), minSize)
 }
 
-// showComplaint shows the page of a complaint. The person's entries stay in the form.
-func (d *complaintDesk) showComplaint(v *visit, page *complaintView, fault error) error {
+// showComplaint renders a complaint, keeping any form input already in page.
+func (h *complaintHandlers) showComplaint(v *visit, page *complaintView, formErr error) error {
 	id := cmp.Or(v.PathValue("id"), page.ID)
-	complaint, err := d.findComplaint(v, id)
-	if isMissing(err) {
-		if entry := d.objectionAtHub(v.Context(), id); entry != nil {
+	complaint, err := h.findComplaint(v, id)
+	if isNotFound(err) {
+		if entry := h.objectionAtHub(v.Context(), id); entry != nil {
 			return v.showWaitingObjection(entry)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return err
 	}
-	network, err := d.node.Network(v.Context())
+	network, err := h.node.Network(v.Context())
 	if err != nil {
 		return err
 	}
-	page.complaintRow = d.complaintRowOf(v, complaint, reporterNames, network.Hub)
+	page.complaintRow = h.newComplaintRow(v, complaint, reporterNames, network.Hub)
 	if complaint.WaitsFor == "" {
-		closedPeriods, err := d.closedPeriods(v)
+		closedPeriods, err := h.closedPeriods(v)
 		if err != nil {
 			return err
 		}
 		page.addLastDue(v.locale, complaint, closedPeriods)
 	}
 	if complaint.Basis != "" {
-		page.Basis = v.labelOf(basisTexts, complaint.Basis)
+		page.Basis = v.lookupLabel(basisTexts, complaint.Basis)
 	}
-	page.MissingAnswerText, page.Steps = v.missingAnswerText(complaint), d.openSteps(v, complaint)
-	if d.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.Sealed != "" }) {
+	page.MissingAnswerText, page.Steps = v.missingAnswerText(complaint), h.decryptSteps(v, complaint)
+	if h.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.Sealed != "" }) {
 		page.Sealed = v.sharingText(complaint)
-		if page.Key, err = d.missingKeyNotice(v, ""); err != nil {
+		if page.Key, err = h.missingKeyNotice(v, ""); err != nil {
 			return err
 		}
 	}
-	page.IsHub = d.Console.role == roleHub
-	if page.PossibleAnswers, err = d.possibleAnswers(v, complaint, network.Hub); err != nil {
+	page.IsHub = h.Console.role == roleHub
+	if page.PossibleAnswers, err = h.possibleAnswers(v, complaint, network.Hub); err != nil {
 		return err
 	}
 	page.Readers = field{Name: "reader", Label: "Let another institution read this"}
-	if page.Readers.Institutions, err = d.possibleReaders(v, complaint, network.Hub); err != nil {
+	if page.Readers.Institutions, err = h.possibleReaders(v, complaint, network.Hub); err != nil {
 		return err
 	}
 	if len(page.PossibleAnswers) > 0 {
-		if page.Key, err = d.missingKeyNotice(v, "said"); err != nil {
+		if page.Key, err = h.missingKeyNotice(v, "said"); err != nil {
 			return err
 		}
 	}
@@ -126,23 +129,23 @@ func (d *complaintDesk) showComplaint(v *visit, page *complaintView, fault error
 		page.Draft = id.String()
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status, page.Fault = statusOf(fault), v.faultOf(fault)
+	if formErr != nil {
+		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
 	}
 	return v.show(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
 }
 
-// openSteps returns the steps of a complaint. It decrypts the sealed (encrypted) texts for which
-// the profile has a key.
-func (d *complaintDesk) openSteps(v *visit, complaint *apiv1.Complaint) (steps []complaintStep) {
-	d.keys.RLock()
-	defer d.keys.RUnlock()
-	profile := d.node.Profile()
+// decryptSteps returns the steps of a complaint, decrypting every text for which the profile has a
+// key.
+func (h *complaintHandlers) decryptSteps(v *visit, complaint *apiv1.Complaint) (steps []complaintStep) {
+	h.keysMu.RLock()
+	defer h.keysMu.RUnlock()
+	profile := h.node.Profile()
 	openedSteps := profile.OpenSteps(complaint)
 	for i, s := range complaint.Steps {
-		step := complaintStep{Act: v.labelOf(stepTexts, s.Act), AtMS: s.AtMs}
-		if s.Act == "" { // no institution sent this step
-			step.Act = v.labelOf(stateTexts, complaint.State)
+		step := complaintStep{Act: v.lookupLabel(stepTexts, s.Act), AtMS: s.AtMs}
+		if s.Act == "" { // an automatic step, not sent by an institution
+			step.Act = v.lookupLabel(stateTexts, complaint.State)
 		}
 		switch {
 		case openedSteps[i].Err != nil && len(profile.SealingKeys) == 0:
@@ -157,8 +160,7 @@ func (d *complaintDesk) openSteps(v *visit, complaint *apiv1.Complaint) (steps [
 	return steps
 }
 
-// sharingText explains that only the hub can share the sealed texts of a complaint, and how to ask
-// it for that.
+// sharingText explains how to ask the hub for access to a complaint's encrypted texts.
 func (l locale) sharingText(complaint *apiv1.Complaint) string {
 	return fmt.Sprintf(l.either("Only the hub can share the sealed texts. Call it, and name complaint %s. It opens the complaint in its console, chooses your institution under “Let another institution read this”, and presses “Let them read it”. The texts then stand here.",
 		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
@@ -181,24 +183,24 @@ func (l locale) missingAnswerText(complaint *apiv1.Complaint) string {
 }
 
 // possibleAnswers returns the answers that this institution can give to a complaint.
-func (d *complaintDesk) possibleAnswers(v *visit, complaint *apiv1.Complaint, hub string) (answers []option, err error) {
-	if d.role() == roleAuditor {
+func (h *complaintHandlers) possibleAnswers(v *visit, complaint *apiv1.Complaint, hub string) (answers []option, err error) {
+	if h.role() == roleAuditor {
 		return nil, nil
 	}
-	list, err := d.node.Institutions(v.Context())
+	institutions, err := h.node.Institutions(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	canReporterAnswer := slices.ContainsFunc(list, func(i *apiv1.Institution) bool {
+	canReporterAnswer := slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool {
 		return i.Reporter == complaint.Reporter && i.Stage == risk.StageLive.String()
 	})
-	for _, act := range client.ActsOn(complaint, d.node.Profile().Reporter, hub, canReporterAnswer) {
+	for _, act := range client.ActsOn(complaint, h.node.Profile().Reporter, hub, canReporterAnswer) {
 		switch act {
 		case risk.Concede:
 			answers = append(answers, option{act.String(), v.translate("Accept the objection: the listing ends")})
 		case risk.Confirm:
-			for _, b := range basisTexts {
-				answers = append(answers, option{act.String() + " " + b.Name, v.translate("Stand by the listing: %s", v.translate(b.Label))})
+			for _, basis := range basisTexts {
+				answers = append(answers, option{act.String() + " " + basis.Name, v.translate("Stand by the listing: %s", v.translate(basis.Label))})
 			}
 		case risk.AskPapers:
 			answers = append(answers, option{act.String(), v.translate("Ask for papers")})
@@ -217,38 +219,38 @@ func (d *complaintDesk) possibleAnswers(v *visit, complaint *apiv1.Complaint, hu
 			answers = append(answers, option{act.String(), v.translate("The listing ends")})
 		}
 	}
-	return append(answers, d.answersWithReceipt(v, complaint, hub)...), nil
+	return append(answers, h.answersWithReceipt(v, complaint, hub)...), nil
 }
 
-// NeedsReceipt reports whether the form has a field for the person's receipt. The hub needs the
-// receipt for answers that this institution passes to it.
+// NeedsReceipt reports whether the form must ask for the complainant's receipt. The hub requires
+// the receipt for answers that this institution forwards on the complainant's behalf.
 func (p *complaintView) NeedsReceipt() bool {
 	return slices.ContainsFunc(p.PossibleAnswers, func(o option) bool { return needsReceipt(o.Value) })
 }
 
-// parseAct parses an answer, as possibleAnswers writes it into the value of an option.
-func parseAct(text string) (a risk.ComplaintAnswer, err error) {
+// parseAct parses an option value produced by possibleAnswers.
+func parseAct(text string) (answer risk.ComplaintAnswer, err error) {
 	name, detail, _ := strings.Cut(text, " ")
 	if name == "" {
-		return a, newPageError("请选择答复方式", "act: is missing; choose what to answer")
+		return answer, newPageError("请选择答复方式", "act: is missing; choose what to answer")
 	}
-	if a.Act, err = risk.ParseComplaintAct(name); err == nil && a.Act == risk.Confirm {
-		a.Basis, err = risk.ParseBasis(detail)
-	} else if err == nil && a.Act == risk.Amend && detail != "" {
-		a.AtMost, err = risk.ParseAdvice(detail)
+	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.Confirm {
+		answer.Basis, err = risk.ParseBasis(detail)
+	} else if err == nil && answer.Act == risk.Amend && detail != "" {
+		answer.AtMost, err = risk.ParseAdvice(detail)
 	}
-	return a, err
+	return answer, err
 }
 
-// effectsOf describes the effects of an answer on the listing, before the person confirms it.
-func (l locale) effectsOf(complaint *apiv1.Complaint, a risk.ComplaintAnswer, adviceText string) (texts []string) {
-	switch a.Act {
+// describeEffects describes what an answer would do to the listing, for the confirmation page.
+func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.ComplaintAnswer, adviceText string) (texts []string) {
+	switch answer.Act {
 	case risk.Concede:
-		n := 1
+		errorCount := 1
 		if complaint.Late {
-			n++
+			errorCount++
 		}
-		return append(l.endingEffects(complaint), l.errorCountText(complaint, n))
+		return append(l.endingEffects(complaint), l.errorCountText(complaint, errorCount))
 	case risk.Confirm:
 		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.errorCountText(complaint, 3)}
 	case risk.AskPapers:
@@ -260,7 +262,7 @@ func (l locale) effectsOf(complaint *apiv1.Complaint, a risk.ComplaintAnswer, ad
 	case risk.Uphold:
 		return []string{l.translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
 	case risk.Amend:
-		if a.AtMost == 0 {
+		if answer.AtMost == 0 {
 			return []string{l.translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), l.errorCountText(complaint, 1)}
 		}
 		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.errorCountText(complaint, 1)}
@@ -270,9 +272,8 @@ func (l locale) effectsOf(complaint *apiv1.Complaint, a risk.ComplaintAnswer, ad
 	return nil
 }
 
-// errorCountText returns a text with the number of errors that the network counts against the
-// reporter. The number is n. It is n-1 if the complaint says that the listing was right at first
-// and the facts have changed since.
+// errorCountText states how many errors the network will count against the reporter. The count is
+// n, or n-1 if the complaint concedes that the listing was correct when it was reported.
 func (l locale) errorCountText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.Cured.String() {
 		n--

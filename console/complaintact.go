@@ -15,55 +15,55 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleComplaintForm reads a form with papers (files that prove something), of which it stores
-// only the names and hashes. It then asks the person to confirm the objection or the answer.
-func (d *complaintDesk) handleComplaintForm(v *visit) error {
-	form, err := readFormWithPapers(v, d.node.Profile().Institution)
+// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Of the
+// attached files, called papers, only the names and hashes are kept.
+func (h *complaintHandlers) handleComplaintForm(v *visit) error {
+	form, err := readFormWithPapers(v, h.node.Profile().Institution)
 	if err != nil {
 		return err
 	}
 	if form.Get("do") == "object" {
-		return d.prepareObjection(v, form)
+		return h.prepareObjection(v, form)
 	}
-	return d.confirmAnswer(v, form, nil)
+	return h.confirmAnswer(v, form, nil)
 }
 
-// actView is the page on which a person confirms an answer to a complaint.
+// actView is the confirmation page for an answer to a complaint.
 type actView struct {
 	ID, Chosen     string
 	Effects        []string
 	Hidden         []field
 	Note           string
-	Papers         []keptPaper
-	KeylessReaders []string // names of readers who have no sealing key
+	Papers         []hiddenPaper
+	KeylessReaders []string // intended readers that have no encryption key
 	Auditor        bool     // an auditor has to sign too
 	Keys           []signerChoice
-	Fault          *fault
+	Fault          *errorView
 }
 
-// signerChoice is a key of an auditor.
+// signerChoice is an auditor's key that the user can select.
 type signerChoice struct{ Key, Name string }
 
-func (d *complaintDesk) confirmAnswer(v *visit, form url.Values, fault error) error {
+func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr error) error {
 	entered := enteredAnswer(form)
-	complaint, err := d.findComplaint(v, form.Get("id"))
+	complaint, err := h.findComplaint(v, form.Get("id"))
 	if err != nil {
 		return err
 	}
-	words, err := readNoteAndPapers(form)
+	message, err := readNoteAndPapers(form)
 	var answer risk.ComplaintAnswer
 	if err == nil {
 		answer, err = parseAct(form.Get("act"))
 	}
-	network, nodeErr := d.node.Network(v.Context())
+	network, nodeErr := h.node.Network(v.Context())
 	if nodeErr != nil {
 		return nodeErr
 	}
-	acts, nodeErr := d.possibleAnswers(v, complaint, network.Hub)
+	answerOptions, nodeErr := h.possibleAnswers(v, complaint, network.Hub)
 	if nodeErr != nil {
 		return nodeErr
 	}
-	index := slices.IndexFunc(acts, func(o option) bool { return o.Value == form.Get("act") })
+	index := slices.IndexFunc(answerOptions, func(o option) bool { return o.Value == form.Get("act") })
 	if err == nil && index < 0 {
 		err = errors.New(v.translate("act: the complaint has changed since you opened the page; choose again"))
 	}
@@ -71,40 +71,41 @@ func (d *complaintDesk) confirmAnswer(v *visit, form url.Values, fault error) er
 		err = client.VerifyReceipt(complaint, form.Get("receipt"))
 	}
 	if err != nil {
-		return d.showComplaint(v, entered, err)
+		return h.showComplaint(v, entered, err)
 	}
 	strictestAdvice := ""
 	if answer.AtMost != 0 {
 		strictestAdvice = v.word(answer.AtMost.String())
 	}
-	page := &actView{ID: complaint.Id, Chosen: acts[index].Text, Effects: v.effectsOf(complaint, answer, strictestAdvice), Note: words.Text, Papers: entered.Papers, Fault: v.faultOf(fault),
-		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: words.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: entered.Receipt}}}
+	page := &actView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: v.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: entered.Papers, Fault: v.explainError(formErr),
+		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: entered.Receipt}}}
 	for _, p := range page.Papers {
 		page.Hidden = append(page.Hidden, field{Name: "kept", Value: p.Kept})
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
-		sealer, err := client.NewSealer(v.Context(), d.node)
+		sealer, err := client.NewSealer(v.Context(), h.node)
 		if err != nil {
 			return err
 		}
-		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, words) // sending shows the error
+		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // sendAnswer reports this error later
 		page.KeylessReaders = v.readersWithoutKey(sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
 		if page.Auditor = true; len(form["cosigner"]) == 0 {
-			if page.Keys, err = d.auditorKeys(v); err != nil {
+			if page.Keys, err = h.auditorKeys(v); err != nil {
 				return err
 			}
 		}
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "complaintact.html", "Confirm your answer", "", page)
 }
 
-// readersWithoutKey names the readers that have no sealing key.
+// readersWithoutKey returns display names for the given reporter ids, which belong to readers
+// without an encryption key.
 func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, filer string) (names []string) {
 	for _, reporter := range reporters {
 		name := l.translate("the reporter of the listing")
@@ -133,19 +134,19 @@ func (v *visit) actOnComplaint(author *client.Author, answer client.Answering) (
 	return size, err
 }
 
-// sendAnswer sends the answer that the person has confirmed. If an auditor also has to sign it,
-// sendAnswer stores it as a draft (a command that still needs signatures).
-func (d *complaintDesk) sendAnswer(v *visit) error {
+// sendAnswer sends the answer that the user confirmed. If an auditor must sign too, it stores the
+// command as a draft instead.
+func (h *complaintHandlers) sendAnswer(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
 	form := v.PostForm
 	form.Set("id", v.PathValue("id"))
-	complaint, err := d.findComplaint(v, v.PathValue("id"))
+	complaint, err := h.findComplaint(v, v.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	words, err := readNoteAndPapers(form)
+	message, err := readNoteAndPapers(form)
 	if err != nil {
 		return err
 	}
@@ -154,9 +155,9 @@ func (d *complaintDesk) sendAnswer(v *visit) error {
 		return err
 	}
 	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State { // a colleague has answered in the meantime
-		return d.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: words.Text}, errors.New(v.translate("act: the complaint has changed since you opened the page; choose again")))
+		return h.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, errors.New(v.translate("act: the complaint has changed since you opened the page; choose again")))
 	}
-	sealer, err := client.NewSealer(v.Context(), d.node)
+	sealer, err := client.NewSealer(v.Context(), h.node)
 	if err != nil {
 		return err
 	}
@@ -165,33 +166,33 @@ func (d *complaintDesk) sendAnswer(v *visit) error {
 		return err
 	}
 	if needsReceipt(form.Get("act")) {
-		if err := d.passAnswer(v, complaint, sealer, author, answer.Act, words); err != nil {
-			return d.confirmAnswer(v, form, explainMissingReaderKey(v, err))
+		if err := h.forwardAnswer(v, complaint, sealer, author, answer.Act, message); err != nil {
+			return h.confirmAnswer(v, form, explainMissingReaderKey(v, err))
 		}
 		return nil
 	}
 	needsAuditor := client.NeedsAuditor(complaint, answer.Act, sealer.Hub)
 	if needsAuditor {
-		if author, err = d.withAuditor(v, author); err != nil {
-			return d.confirmAnswer(v, form, err)
+		if author, err = h.withAuditor(v, author); err != nil {
+			return h.confirmAnswer(v, form, err)
 		}
 	}
-	sealedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, words)
+	sealedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
 	if err != nil {
-		return d.confirmAnswer(v, form, explainMissingReaderKey(v, err))
+		return h.confirmAnswer(v, form, explainMissingReaderKey(v, err))
 	}
 	if needsAuditor {
-		return d.draftDecision(v, author, sealedAnswer)
+		return h.draftDecision(v, author, sealedAnswer)
 	}
 	size, err := v.actOnComplaint(author, sealedAnswer)
 	if err != nil {
-		return d.confirmAnswer(v, form, err)
+		return h.confirmAnswer(v, form, err)
 	}
 	return v.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
 }
 
-// explainMissingReaderKey explains what to do if no institution that is allowed to read the text
-// has a sealing key.
+// explainMissingReaderKey rewrites the error that occurs when none of the intended readers has an
+// encryption key. Other errors are returned unchanged.
 func explainMissingReaderKey(v *visit, err error) error {
 	if strings.HasPrefix(err.Error(), "note: ") {
 		return errors.New(v.translate("note: nobody who may read it has a sealing key yet; make yours on the page Complaints, or leave out the text and the papers"))
@@ -200,8 +201,8 @@ func explainMissingReaderKey(v *visit, err error) error {
 }
 
 // complaintRefusal explains why the network has refused a complaint.
-func (l locale) complaintRefusal(name string) string {
-	switch name {
+func (l locale) complaintRefusal(refusal string) string {
+	switch refusal {
 	case "":
 		return ""
 	case risk.AlreadyExists.String():
@@ -217,41 +218,40 @@ func (l locale) complaintRefusal(name string) string {
 	case risk.BadField.String():
 		return l.translate("act: the complaint has changed since you opened the page; choose again")
 	}
-	return l.refusal(name)
+	return l.refusal(refusal)
 }
 
-// actRefusal explains why the network has refused an act on a complaint.
-func (l locale) actRefusal(name string) string {
-	if err := client.ExplainActRefusal(name); err != nil {
+// actRefusal explains why the network refused an answer to a complaint.
+func (l locale) actRefusal(refusal string) string {
+	if err := client.ExplainActRefusal(refusal); err != nil {
 		return l.either(err.Error(), bilingual.Chinese(err))
 	}
-	return l.complaintRefusal(name)
+	return l.complaintRefusal(refusal)
 }
 
-func (d *complaintDesk) auditorKeys(v *visit) (choices []signerChoice, err error) {
-	list, err := d.node.Institutions(v.Context())
+func (h *complaintHandlers) auditorKeys(v *visit) (choices []signerChoice, err error) {
+	institutions, err := h.node.Institutions(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, wallclock.Now())
+	keys, err := client.AuditorKeys(institutions, wallclock.Now())
 	for _, k := range keys {
-		choices = append(choices, signerChoice{k.Key.String(), reporterNames.nameOf(k.Reporter.String())})
+		choices = append(choices, signerChoice{k.Key.String(), reporterNames.displayName(k.Reporter.String())})
 	}
 	return choices, err
 }
 
-// withAuditor returns an author whose command also needs the signature of the chosen auditor,
-// beside the hub's.
-func (d *complaintDesk) withAuditor(v *visit, author *client.Author) (*client.Author, error) {
-	list, err := d.node.Institutions(v.Context())
+// withAuditor returns a copy of author whose commands also require the chosen auditor's signature.
+func (h *complaintHandlers) withAuditor(v *visit, author *client.Author) (*client.Author, error) {
+	institutions, err := h.node.Institutions(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, wallclock.Now())
+	keys, err := client.AuditorKeys(institutions, wallclock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -267,22 +267,22 @@ func (d *complaintDesk) withAuditor(v *visit, author *client.Author) (*client.Au
 
 // draftDecision stores a decision on the hub's node as a draft, because an auditor has to sign it
 // too.
-func (d *complaintDesk) draftDecision(v *visit, author *client.Author, answer client.Answering) error {
+func (h *complaintHandlers) draftDecision(v *visit, author *client.Author, answer client.Answering) error {
 	_, err := client.AnswerComplaints(v.Context(), author, []client.Answering{answer})
 	draftedErr, ok := errors.AsType[*client.DraftedError](err)
 	if !ok {
 		return err
 	}
 	draftedErr.Draft.Comment = v.translate("Decision about complaint %s", answer.Complaint)
-	if err := d.node.PutDraft(v.Context(), draftedErr.Draft); err != nil {
+	if err := h.node.PutDraft(v.Context(), draftedErr.Draft); err != nil {
 		return fmt.Errorf("draft: %w", err)
 	}
 	return v.redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
 }
 
-// draftFile sends a draft as a file, so that the hub can give it to the auditor.
-func (d *complaintDesk) draftFile(v *visit) error {
-	draft, err := d.findDraft(v)
+// draftFile serves a draft as a download, for the hub to hand to the auditor.
+func (h *complaintHandlers) draftFile(v *visit) error {
+	draft, err := h.findDraft(v)
 	if err != nil {
 		return err
 	}
@@ -302,22 +302,22 @@ func (v *visit) saveDraft(draft *client.CommandDraft, name string) error {
 
 // countersignView is the page on which an auditor reads and signs a decision of the hub.
 type countersignView struct {
-	Deeds      []deedView
+	Deeds      []effectView
 	Complaints []string
 	Comment    string
 	Text       string // the draft as JSON, for the next form
-	Mine       bool   // a key of this profile still has to sign
-	Fault      *fault
+	Mine       bool   // this profile's signature is still missing
+	Fault      *errorView
 }
 
-func (d *complaintDesk) countersignPage(v *visit) error {
+func (h *complaintHandlers) countersignPage(v *visit) error {
 	return v.show(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
 }
 
-// countersign explains a draft that an auditor has uploaded. Once the auditor confirms it,
-// countersign returns the signed draft as a file.
-func (d *complaintDesk) countersign(v *visit) error {
-	uploaded, _, err := v.upload("file", maxForm)
+// countersign shows what an uploaded draft would do. Once the auditor confirms, it serves the
+// signed draft as a download.
+func (h *complaintHandlers) countersign(v *visit) error {
+	uploaded, _, err := v.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
@@ -328,10 +328,10 @@ func (d *complaintDesk) countersign(v *visit) error {
 		err = json.Unmarshal([]byte(v.PostForm.Get("text")), &text)
 	}
 	page := &countersignView{}
-	draft, err := d.readDecision(v, page, text, err)
+	draft, err := h.readDecision(v, page, text, err)
 	if err == nil && isConfirmed {
 		var signer *client.Author
-		if signer, err = d.node.Cosigner(); err == nil {
+		if signer, err = h.node.Cosigner(); err == nil {
 			err = signer.Cosign(draft)
 		}
 		if err == nil {
@@ -340,15 +340,15 @@ func (d *complaintDesk) countersign(v *visit) error {
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = statusOf(err), v.faultOf(draftError(err))
+		status, page.Fault = httpStatus(err), v.explainError(draftError(err))
 	}
 	return v.show(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
 }
 
-// readDecision parses a draft, and explains its effects with the data of the network. It returns an
-// error if that fails, or if the draft does not name a key of this profile as a signer.
-func (d *complaintDesk) readDecision(v *visit, page *countersignView, text []byte, fault error) (*client.CommandDraft, error) {
-	if fault != nil {
+// readDecision parses a draft and describes its effects in page. It fails if this profile is not
+// among the draft's signers.
+func (h *complaintHandlers) readDecision(v *visit, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
+	if formErr != nil {
 		return nil, errForm
 	}
 	if len(text) == 0 {
@@ -358,21 +358,21 @@ func (d *complaintDesk) readDecision(v *visit, page *countersignView, text []byt
 	if err != nil {
 		return nil, fmt.Errorf("file: it %w", err)
 	}
-	d.keys.RLock()
-	deeds, _, err := d.explainDraft(v, draft, subjectRow{}, d.node.Profile())
-	d.keys.RUnlock()
+	h.keysMu.RLock()
+	explanations, _, err := h.explainDraft(v, draft, subjectRow{}, h.node.Profile())
+	h.keysMu.RUnlock()
 	if err != nil {
 		return nil, err
 	}
-	ownKeys, err := d.ownKeys()
+	ownKeys, err := h.ownKeys()
 	if err != nil {
 		return nil, err
 	}
 	if page.Mine, err = draft.MaySign(ownKeys...); err != nil {
 		return nil, err
 	}
-	for i := range deeds {
-		page.Deeds = append(page.Deeds, v.deedOf(&deeds[i]))
+	for i := range explanations {
+		page.Deeds = append(page.Deeds, v.newEffectView(&explanations[i]))
 	}
 	commands, _ := draft.Commands()
 	for _, command := range commands {

@@ -12,10 +12,9 @@ func isDecision(a risk.ComplaintAnswer) bool {
 	return a.Act == risk.Uphold || a.Act == risk.Amend || a.Act == risk.Overturn
 }
 
-// hasAcceptedDecision reports whether one of the answers is a decision that the network has
-// accepted.
-func hasAcceptedDecision(p *risk.AnswerComplaints, outcomes []risk.Outcome) bool {
-	for i, a := range p.Answers {
+// hasAcceptedDecision reports whether the network accepted at least one decision among the answers.
+func hasAcceptedDecision(params *risk.AnswerComplaints, outcomes []risk.Outcome) bool {
+	for i, a := range params.Answers {
 		if isDecision(a) && (i >= len(outcomes) || outcomes[i].Status != risk.Refused) {
 			return true
 		}
@@ -23,11 +22,11 @@ func hasAcceptedDecision(p *risk.AnswerComplaints, outcomes []risk.Outcome) bool
 	return false
 }
 
-// decisionsText describes how the hub has decided complaints with this command.
-func (l locale) decisionsText(p *risk.AnswerComplaints) string {
+// decisionsText summarizes the hub's decisions in a command.
+func (l locale) decisionsText(params *risk.AnswerComplaints) string {
 	var texts []string
-	for _, a := range p.Answers {
-		text := l.labelOf(stepTexts, a.Act.String())
+	for _, a := range params.Answers {
+		text := l.lookupLabel(stepTexts, a.Act.String())
 		if isDecision(a) && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}

@@ -9,25 +9,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keyNotice warns that the institution has no sealing key, with which others encrypt texts for it.
-// The button of the notice makes a new key. Form is the id of the form to which the button belongs,
-// so that the next page still has the person's entries. Form is empty if the page has no such form.
+// keyNotice warns that the institution lacks a sealing key, which others need to encrypt texts for
+// it. The notice has a button that creates a key. Form is the id of the HTML form that the button
+// submits, so that the user's input is preserved. It is empty on pages without a form.
 type keyNotice struct{ Text, Address, Form string }
 
-// missingKeyNotice returns a notice if the institution has not registered a sealing key, or if its
-// profile does not have the key. Otherwise it returns nil. A profile without a reporting id needs
-// no key.
-func (d *complaintDesk) missingKeyNotice(v *visit, form string) (*keyNotice, error) {
-	sealingKeys, _, err := d.node.SealingKeys(v.Context())
+// missingKeyNotice returns a notice if the institution has no registered sealing key, or if the key
+// is missing from the profile. Otherwise it returns nil. A profile without a reporter id needs no
+// key.
+func (h *complaintHandlers) missingKeyNotice(v *visit, form string) (*keyNotice, error) {
+	sealingKeys, _, err := h.node.SealingKeys(v.Context())
 	if err != nil {
 		return nil, err
 	}
 	newNotice := func(text string) (*keyNotice, error) {
-		return &keyNotice{text, "/" + d.guard.secret + "/complaints/key", form}, nil
+		return &keyNotice{text, "/" + h.guard.secret + "/complaints/key", form}, nil
 	}
-	d.keys.RLock()
-	defer d.keys.RUnlock()
-	profile := d.node.Profile()
+	h.keysMu.RLock()
+	defer h.keysMu.RUnlock()
+	profile := h.node.Profile()
 	switch {
 	case profile.Reporter == "":
 		return nil, nil
@@ -39,44 +39,42 @@ func (d *complaintDesk) missingKeyNotice(v *visit, form string) (*keyNotice, err
 	return nil, nil
 }
 
-// errNoHubKey replaces [client.ErrNoHubKey] on pages, because that error advises commands of the
-// command line.
+// errNoHubKey replaces [client.ErrNoHubKey], whose advice suits only the command line.
 var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
 	"the hub has no sealing key yet, so it cannot take objections; ask it to make one in its console, under Complaints, and try again")
 
-// missingHubKeyError returns errNoHubKey as missing if the hub has no sealing key, because the hub
-// then cannot take objections. Other errors are returned as err.
-func (d *complaintDesk) missingHubKeyError(v *visit) (missing, err error) {
-	if d.role() == roleHub {
+// missingHubKeyError checks that the hub has a sealing key, without which it cannot receive
+// objections. keyErr is errNoHubKey if it has none. err is set if the lookup itself failed.
+func (h *complaintHandlers) missingHubKeyError(v *visit) (keyErr, err error) {
+	if h.role() == roleHub {
 		return nil, nil
 	}
-	network, err := d.node.Network(v.Context())
+	network, err := h.node.Network(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	sealingKeys, _, err := d.node.SealingKeys(v.Context())
+	sealingKeys, _, err := h.node.SealingKeys(v.Context())
 	if err != nil || sealingKeys[network.Hub] != nil {
 		return nil, err
 	}
 	return errNoHubKey, nil
 }
 
-// makeKey makes a sealing key, and returns to the page. If the button belonged to a form, the page
-// has this form with the entries of the person.
-func (d *complaintDesk) makeKey(v *visit) error {
+// createKey creates a sealing key and shows the previous page again, with the user's input preserved.
+func (h *complaintHandlers) createKey(v *visit) error {
 	form := url.Values{}
 	if strings.HasPrefix(v.Header.Get("Content-Type"), "multipart/") {
 		var err error
-		if form, err = readFormWithPapers(v, d.node.Profile().Institution); err != nil {
+		if form, err = readFormWithPapers(v, h.node.Profile().Institution); err != nil {
 			return err
 		}
 	}
-	err := d.addKey(v)
+	err := h.addKey(v)
 	switch {
 	case form.Get("do") == "object":
-		return d.showObjectionForm(v, form, err)
+		return h.showObjectionForm(v, form, err)
 	case form.Get("do") == "answer":
-		return d.showComplaint(v, enteredAnswer(form), err)
+		return h.showComplaint(v, enteredAnswer(form), err)
 	case err != nil:
 		return err
 	}
@@ -85,22 +83,22 @@ func (d *complaintDesk) makeKey(v *visit) error {
 
 // addKey stores a new sealing key beside the profile, adds it to the profile, and registers it in
 // the network.
-func (d *complaintDesk) addKey(v *visit) error {
+func (h *complaintHandlers) addKey(v *visit) error {
 	author, err := v.author()
 	if err != nil {
 		return err
 	}
-	sealingKeys, _, err := d.node.SealingKeys(v.Context())
+	sealingKeys, _, err := h.node.SealingKeys(v.Context())
 	if err != nil {
 		return err
 	}
-	if d.profilePath == "" {
+	if h.profilePath == "" {
 		return errors.New(v.translate("profile: this console does not know the path of its file; make the key with the command `risknet key seal`"))
 	}
-	d.keys.Lock()
-	defer d.keys.Unlock()
-	profile := d.node.Profile()
-	_, command, err := profile.AddSealingKey(d.profilePath, sealingKeys[profile.Reporter])
+	h.keysMu.Lock()
+	defer h.keysMu.Unlock()
+	profile := h.node.Profile()
+	_, command, err := profile.AddSealingKey(h.profilePath, sealingKeys[profile.Reporter])
 	if err != nil {
 		return err
 	}
@@ -108,58 +106,58 @@ func (d *complaintDesk) addKey(v *visit) error {
 	return err
 }
 
-// waitingRequests has the objections and answers that other institutions have passed to the hub,
-// and that the hub has not opened yet.
+// waitingRequests lists the objections and answers that were forwarded to the hub and still await
+// processing.
 type waitingRequests struct {
-	Institutions []string // institution of each request
-	Fault        *fault
+	Institutions []string // the sender of each request
+	Fault        *errorView
 }
 
-func (d *complaintDesk) readWaitingRequests(v *visit) (requests waitingRequests) {
-	d.keys.RLock()
-	defer d.keys.RUnlock()
-	list, err := d.node.PassedToHub(v.Context())
-	requests.Fault = v.faultOf(err)
+func (h *complaintHandlers) readWaitingRequests(v *visit) (requests waitingRequests) {
+	h.keysMu.RLock()
+	defer h.keysMu.RUnlock()
+	list, err := h.node.PassedToHub(v.Context())
+	requests.Fault = v.explainError(err)
 	for _, request := range list {
 		requests.Institutions = append(requests.Institutions, request.Institution)
 	}
 	return requests
 }
 
-// openedRow is one complaint from a request that an institution has passed to the hub. Refusal is
-// empty if the network has accepted it.
+// openedRow is the result for one complaint in a forwarded request. Refusal is empty if the network
+// accepted the complaint.
 type openedRow struct{ From, Complaint, Listing, Refusal string }
 
 type openedReport struct {
 	Rows  []openedRow
-	Fault *fault
+	Fault *errorView
 }
 
 func (r *openedReport) add(from string, complaint risk.ID, listing, refusal string) {
 	r.Rows = append(r.Rows, openedRow{from, complaint.String(), listing, refusal})
 }
 
-// openPassed handles the objections and answers that institutions have passed to the hub. It sends
-// them to the network, as `risknet complaint take` does.
-func (d *complaintDesk) openPassed(v *visit) error {
+// submitForwarded submits to the network the objections and answers that were forwarded to the hub, like
+// `risknet complaint take`.
+func (h *complaintHandlers) submitForwarded(v *visit) error {
 	author, err := v.author()
 	if err != nil {
 		return err
 	}
 	report := &openedReport{}
-	d.keys.RLock()
-	defer d.keys.RUnlock()
-	_, err = client.OpenPassed(v.Context(), d.node, func(request *client.PassedRequest) error {
-		opened, err := client.HandleRequest(v.Context(), author, request.Text)
-		for _, c := range opened.Opened {
+	h.keysMu.RLock()
+	defer h.keysMu.RUnlock()
+	_, err = client.OpenPassed(v.Context(), h.node, func(request *client.PassedRequest) error {
+		result, err := client.HandleRequest(v.Context(), author, request.Text)
+		for _, c := range result.Opened {
 			report.add(request.Institution, c.Complaint, c.Listing.String(), v.complaintRefusal(c.Refusal))
 		}
-		for _, answer := range opened.Acts {
+		for _, answer := range result.Acts {
 			report.add(request.Institution, answer.Complaint, answer.Listing, v.actRefusal(answer.Refusal))
 		}
 		return err
 	})
-	report.Fault = v.faultOf(err)
-	pageAddress := d.objections.addReport(report)
-	return v.redirect(pageAddress)
+	report.Fault = v.explainError(err)
+	sharedURL := h.objections.addReport(report)
+	return v.redirect(sharedURL)
 }

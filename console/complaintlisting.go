@@ -10,23 +10,23 @@ import (
 
 var errListingFound = errors.New("found")
 
-// searchListing starts to search for the listing of a complaint. The complaint has only the id of
-// the listing, and nodes cannot find a listing by its id alone. So the search goes through all
-// listings of the reporter, which can take a while.
-func (d *complaintDesk) searchListing(v *visit) error {
-	complaint, err := d.findComplaint(v, v.PathValue("id"))
+// searchListing starts a background search for a complaint's listing. The complaint holds only the
+// listing's id, and nodes have no index by id. The search therefore scans all of the reporter's
+// listings, which can take a while.
+func (h *complaintHandlers) searchListing(v *visit) error {
+	complaint, err := h.findComplaint(v, v.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	l := v.locale
-	number := d.tasks.start(func(ctx context.Context, t *task) (any, error) {
+	lang := v.locale
+	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		listingAddress, readCount := "", uint64(0)
-		_, err := d.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: complaint.Reporter, Ended: true}, func(response *apiv1.FindListingsResponse) error {
+		_, err := h.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: complaint.Reporter, Ended: true}, func(response *apiv1.FindListingsResponse) error {
 			readCount += uint64(response.Read)
-			t.setProgress(progress{Text: l.translate("The listings are being searched."), Done: readCount})
+			t.setProgress(progress{Text: lang.translate("The listings are being searched."), Done: readCount})
 			for _, listing := range response.Listings {
 				if listing.Id == complaint.Listing {
-					listingAddress = listingPage(listing)
+					listingAddress = listingURL(listing)
 					return errListingFound
 				}
 			}
@@ -36,7 +36,7 @@ func (d *complaintDesk) searchListing(v *visit) error {
 			return listingAddress, nil
 		}
 		if err == nil {
-			err = errors.New(l.translate("listing: the network has none with this id"))
+			err = errors.New(lang.translate("listing: the network has none with this id"))
 		}
 		return "", err
 	})
@@ -44,12 +44,12 @@ func (d *complaintDesk) searchListing(v *visit) error {
 }
 
 // listingSearchPage shows the progress of the search, and opens the listing once it is found.
-func (d *complaintDesk) listingSearchPage(v *visit) error {
+func (h *complaintHandlers) listingSearchPage(v *visit) error {
 	number, err := strconv.Atoi(v.PathValue("task"))
 	if err != nil {
 		return errNoPage
 	}
-	t := d.tasks.get(number)
+	t := h.tasks.get(number)
 	if t == nil {
 		return errNoPage
 	}
@@ -58,7 +58,7 @@ func (d *complaintDesk) listingSearchPage(v *visit) error {
 	}
 	listingAddress, ok := t.result.(string)
 	switch {
-	case !ok: // the task with this number does something else
+	case !ok: // the number belongs to a different kind of task
 		return errNoPage
 	case t.err != nil:
 		return t.err

@@ -14,44 +14,42 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxObjections is the largest number of objections that a console remembers with their receipts.
-// It keeps them in memory only.
+// maxObjections limits how many objections the console remembers. They are held in memory only.
 const maxObjections = 50
 
-// objection is a person's objection to the listings that stopped a payment. Each listing has a
-// receipt, with which the person can follow the complaint. The receipts are made before the
-// objection is sent. If sending fails, the next attempt sends the same receipts again.
+// objection is a customer's objection to the listings that stopped a payment. It becomes one
+// complaint per listing, each with a receipt that lets the customer track it. The receipts are
+// generated before sending, so a retry reuses them.
 type objection struct {
 	decision, ground, note string
 	papers                 []client.Paper
-	keylessReaders         []string // readers without a sealing key
+	keylessReaders         []string // intended readers that have no encryption key
 	complaints             []client.Objection
 
 	mu     sync.Mutex
 	isSent bool
-	node   string // node of the hub that keeps the objection; empty at the hub
+	node   string // the hub's node that received it; empty at the hub
 }
 
-// objections remembers the last objections that were entered in this console. At the hub, it also
-// has reports: each has the results of handling the objections that institutions have passed to the
-// hub.
-type objections struct {
+// objectionStore holds the most recent objections entered in this console. At the hub, reports holds
+// the results of processing objections forwarded by other institutions.
+type objectionStore struct {
 	mu               sync.Mutex
 	next             int
 	recentObjections [maxObjections]*objection
 	reports          []*openedReport
 }
 
-func (s *objections) add(o *objection) (number int) {
+func (s *objectionStore) add(obj *objection) (number int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.recentObjections[s.next%maxObjections] = o
+	s.recentObjections[s.next%maxObjections] = obj
 	s.next++
 	return s.next - 1
 }
 
-func (s *objections) get(text string) (*objection, error) {
-	number, err := strconv.Atoi(text)
+func (s *objectionStore) get(numberText string) (*objection, error) {
+	number, err := strconv.Atoi(numberText)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil || number < 0 || number >= s.next || number < s.next-maxObjections {
@@ -62,25 +60,25 @@ func (s *objections) get(text string) (*objection, error) {
 
 var errForgottenObjection = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this console no longer has this objection; find it by its receipt under Complaints")
 
-// addReport stores the results, and returns the address of the page that shows them.
-func (s *objections) addReport(r *openedReport) string {
+// addReport stores r and returns the URL of its page.
+func (s *objectionStore) addReport(r *openedReport) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reports = append(s.reports, r)
 	return "complaints/passed/" + strconv.Itoa(len(s.reports)-1)
 }
 
-func (d *complaintDesk) passedPage(v *visit) error {
+func (h *complaintHandlers) forwardedPage(v *visit) error {
 	number, err := strconv.Atoi(v.PathValue("number"))
-	report := d.objections.findReport(number)
+	report := h.objections.findReport(number)
 	if err != nil || report == nil {
 		return errNoPage
 	}
 	return v.show(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", report)
 }
 
-// findReport returns the result with this number, or nil if there is none.
-func (s *objections) findReport(number int) *openedReport {
+// findReport returns the report with the given number, or nil.
+func (s *objectionStore) findReport(number int) *openedReport {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if number < 0 || number >= len(s.reports) {
@@ -89,31 +87,31 @@ func (s *objections) findReport(number int) *openedReport {
 	return s.reports[number]
 }
 
-// objectionFormView is the form in which an institution enters a person's objection.
+// objectionFormView is the form for entering a customer's objection.
 type objectionFormView struct {
 	Decision     string
 	Listings     []string
-	Hub          bool // this is the hub, which opens the complaint itself
+	Hub          bool // the user works at the hub, so no forwarding is needed
 	About        []objectedListing
 	Grounds      []option
 	Ground, Note string
-	Papers       []keptPaper
+	Papers       []hiddenPaper
 	Key          *keyNotice
-	Waits        *fault // why the objection cannot be sent yet
-	Fault        *fault
+	Waits        *errorView // why the objection cannot be sent yet
+	Fault        *errorView
 }
 
 type objectedListing struct{ Listing, Type string }
 
-func (d *complaintDesk) objectionPage(v *visit) error {
-	return d.showObjectionForm(v, v.URL.Query(), nil)
+func (h *complaintHandlers) objectionPage(v *visit) error {
+	return h.showObjectionForm(v, v.URL.Query(), nil)
 }
 
-func (d *complaintDesk) showObjectionForm(v *visit, form url.Values, fault error) error {
-	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), Hub: d.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Fault: v.faultOf(fault)}
-	chosenPapers, _ := parseKeptPapers(form) // after an error, the person chooses the papers again
-	page.Papers = keepPapers(chosenPapers)
-	ids, answer, err := d.objectedListings(v, form)
+func (h *complaintHandlers) showObjectionForm(v *visit, form url.Values, formErr error) error {
+	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), Hub: h.role() == roleHub, Ground: form.Get("ground"), Note: form.Get("note"), Fault: v.explainError(formErr)}
+	chosenPapers, _ := parseHiddenPapers(form) // on error, the user must select the files again
+	page.Papers = toHiddenPapers(chosenPapers)
+	ids, answer, err := h.objectedListings(v, form)
 	if err != nil {
 		return err
 	}
@@ -129,14 +127,14 @@ func (d *complaintDesk) showObjectionForm(v *visit, form url.Values, fault error
 	for _, g := range groundTexts {
 		page.Grounds = append(page.Grounds, option{g.Name, v.translate(g.Label)})
 	}
-	if page.Key, err = d.missingKeyNotice(v, "said"); err != nil {
+	if page.Key, err = h.missingKeyNotice(v, "said"); err != nil {
 		return err
 	}
-	hubKeyErr, err := d.missingHubKeyError(v)
+	hubKeyErr, err := h.missingHubKeyError(v)
 	if err != nil {
 		return err
 	}
-	page.Waits = v.faultOf(hubKeyErr)
+	page.Waits = v.explainError(hubKeyErr)
 	query := url.Values{}
 	if page.Decision != "" {
 		query.Set("decision", page.Decision)
@@ -145,18 +143,18 @@ func (d *complaintDesk) showObjectionForm(v *visit, form url.Values, fault error
 		query["listing"] = page.Listings
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
-	return v.show(status, "object.html", "The person objects", address("complaints/new", query), page)
+	return v.show(status, "object.html", "The person objects", pageURL("complaints/new", query), page)
 }
 
 func isEmpty(text string) bool { return text == "" }
 
-// objectedListings returns the listings that the form names, or else the listings behind the
-// decision that it names.
-func (d *complaintDesk) objectedListings(v *visit, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
-	if d.role() == roleAuditor {
+// objectedListings returns the listings given in the form. If the form gives a decision instead, it
+// returns the listings that caused the decision.
+func (h *complaintHandlers) objectedListings(v *visit, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
+	if h.role() == roleAuditor {
 		return nil, nil, errors.New(v.translate("profile: an auditor cannot take objections; the institution that has stopped the payment can"))
 	}
 	if form.Get("listing") != "" {
@@ -172,7 +170,7 @@ func (d *complaintDesk) objectedListings(v *visit, form url.Values) (ids []risk.
 	if form.Get("decision") == "" {
 		return nil, nil, errors.New(v.translate("decision: is missing; search for the payment, and start from its page"))
 	}
-	decision, err := d.node.Decision(v.Context(), form.Get("decision"))
+	decision, err := h.node.Decision(v.Context(), form.Get("decision"))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -186,73 +184,73 @@ func (d *complaintDesk) objectedListings(v *visit, form url.Values) (ids []risk.
 	return ids, decision.Answer, err
 }
 
-// prepareObjection encrypts the person's words, and makes the receipts.
-func (d *complaintDesk) prepareObjection(v *visit, form url.Values) error {
-	ids, _, err := d.objectedListings(v, form)
+// prepareObjection encrypts the customer's statement and generates the receipts.
+func (h *complaintHandlers) prepareObjection(v *visit, form url.Values) error {
+	ids, _, err := h.objectedListings(v, form)
 	if err != nil {
 		return err
 	}
-	words, err := readNoteAndPapers(form)
+	message, err := readNoteAndPapers(form)
 	if err != nil {
-		return d.showObjectionForm(v, form, err)
+		return h.showObjectionForm(v, form, err)
 	}
 	if form.Get("ground") == "" {
-		return d.showObjectionForm(v, form, errors.New(v.translate("ground: is missing; choose what is wrong")))
+		return h.showObjectionForm(v, form, errors.New(v.translate("ground: is missing; choose what is wrong")))
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
-		return d.showObjectionForm(v, form, err)
+		return h.showObjectionForm(v, form, err)
 	}
-	sealer, err := client.NewSealer(v.Context(), d.node, ids...)
+	sealer, err := client.NewSealer(v.Context(), h.node, ids...)
 	if err != nil {
 		return err
 	}
-	o := &objection{decision: form.Get("decision"), ground: ground.String(), note: words.Text, papers: words.Papers}
+	obj := &objection{decision: form.Get("decision"), ground: ground.String(), note: message.Text, papers: message.Papers}
 	var keylessReporters []string
-	o.complaints, err = sealer.Object(ids, ground, words, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
+	obj.complaints, err = sealer.Object(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
 	if err != nil {
-		return d.showObjectionForm(v, form, explainMissingReaderKey(v, err))
+		return h.showObjectionForm(v, form, explainMissingReaderKey(v, err))
 	}
-	if len(client.AcceptableComplaints(o.complaints)) == 0 {
-		return d.showObjectionForm(v, form, errors.New(v.complaintRefusal(o.complaints[0].Refusal)))
+	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
+		return h.showObjectionForm(v, form, errors.New(v.complaintRefusal(obj.complaints[0].Refusal)))
 	}
-	o.keylessReaders = v.readersWithoutKey(sealer, keylessReporters, "")
-	number := strconv.Itoa(d.objections.add(o))
-	if form.Get("send") != "" && len(o.keylessReaders) == 0 && len(client.AcceptableComplaints(o.complaints)) == len(o.complaints) {
+	obj.keylessReaders = v.readersWithoutKey(sealer, keylessReporters, "")
+	number := strconv.Itoa(h.objections.add(obj))
+	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
 		v.SetPathValue("number", number)
-		return d.sendObjection(v)
+		return h.sendObjection(v)
 	}
 	return v.redirect("complaints/objected/" + number)
 }
 
-// objectionView is an objection before it is sent, and with its receipts afterwards.
+// objectionView previews an objection, and shows its receipts once it has been sent.
 type objectionView struct {
 	Number, Decision, Ground, Note string
 	Papers                         []client.Paper
 	KeylessReaders                 []string
 	Listings                       string
 	Sent                           bool
-	Hub                            bool // this is the hub, which opens the complaint itself
+	Hub                            bool // the user works at the hub, so no forwarding is needed
 	Node                           string
 	Receipts                       []receiptView
-	Fault                          *fault
+	Fault                          *errorView
 }
 
 type receiptView struct{ Receipt, Complaint, Listing, Refusal string }
 
-func (d *complaintDesk) sentObjectionPage(v *visit) error { return d.showObjection(v, nil) }
+func (h *complaintHandlers) sentObjectionPage(v *visit) error { return h.showObjection(v, nil) }
 
-func (d *complaintDesk) showObjection(v *visit, fault error) error {
-	o, err := d.objections.get(v.PathValue("number"))
+func (h *complaintHandlers) showObjection(v *visit, formErr error) error {
+	obj, err := h.objections.get(v.PathValue("number"))
 	if err != nil {
 		return err
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	page := &objectionView{Number: v.PathValue("number"), Decision: o.decision, Ground: v.labelOf(groundTexts, o.ground), Note: o.note, Papers: o.papers, KeylessReaders: o.keylessReaders,
-		Sent: o.isSent, Hub: d.role() == roleHub, Node: o.node, Fault: v.faultOf(fault)}
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	page := &objectionView{Number: v.PathValue("number"), Decision: obj.decision, Ground: v.lookupLabel(groundTexts, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
+		Sent: obj.isSent, Hub: h.role() == roleHub, Node: obj.node, Fault: v.explainError(formErr)}
 	var listings []string
-	for _, complaint := range o.complaints {
+	for _, complaint := range obj.complaints {
 		if complaint.Refusal == "" {
 			listings = append(listings, complaint.Listing.String())
 		}
@@ -260,56 +258,56 @@ func (d *complaintDesk) showObjection(v *visit, fault error) error {
 	}
 	page.Listings = strings.Join(listings, ", ")
 	title, status := v.translate("Send the objection"), http.StatusOK
-	if o.isSent {
+	if obj.isSent {
 		title = v.translate("Receipt for the person")
 	}
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "objected.html", title, "", page)
 }
 
-// sendObjection passes an objection to the hub, so that only the hub learns which institution has
-// sent it. The hub itself opens the complaint at once.
-func (d *complaintDesk) sendObjection(v *visit) error {
-	o, err := d.objections.get(v.PathValue("number"))
+// sendObjection forwards an objection to the hub, so that no one else learns which institution sent
+// it. When the user works at the hub, the complaint is opened directly.
+func (h *complaintHandlers) sendObjection(v *visit) error {
+	obj, err := h.objections.get(v.PathValue("number"))
 	if err != nil {
 		return err
 	}
-	if err := d.sendOnce(v, o); err != nil {
-		return d.showObjection(v, err)
+	if err := h.sendOnce(v, obj); err != nil {
+		return h.showObjection(v, err)
 	}
 	return v.redirect("complaints/objected/" + v.PathValue("number"))
 }
 
-func (d *complaintDesk) sendOnce(v *visit, o *objection) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.isSent {
+func (h *complaintHandlers) sendOnce(v *visit, obj *objection) error {
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	if obj.isSent {
 		return nil // the button was pressed twice
 	}
 	author, err := v.author()
 	if err != nil {
 		return err
 	}
-	o.node, _, err = client.FileComplaints(v.Context(), d.node, author, o.complaints, false)
-	if o.isSent = err == nil; errors.Is(err, client.ErrNoHubKey) {
+	obj.node, _, err = client.FileComplaints(v.Context(), h.node, author, obj.complaints, false)
+	if obj.isSent = err == nil; errors.Is(err, client.ErrNoHubKey) {
 		return errNoHubKey
 	}
 	return err
 }
 
-// receiptsOf returns the receipts of an objection for the printed notice. There are none before it
-// is sent.
-func (s *objections) receiptsOf(number string) (receipts []string) {
-	o, err := s.get(number)
+// receipts returns an objection's receipts for the printed notice, or nil if it has not been sent
+// yet.
+func (s *objectionStore) receipts(number string) (receipts []string) {
+	obj, err := s.get(number)
 	if err != nil {
 		return nil
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, complaint := range o.complaints {
-		if o.isSent && complaint.Refusal == "" {
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	for _, complaint := range obj.complaints {
+		if obj.isSent && complaint.Refusal == "" {
 			receipts = append(receipts, client.ReceiptText(complaint.Receipt))
 		}
 	}

@@ -16,52 +16,50 @@ import (
 )
 
 const (
-	// papersPath is the address to which forms send files, so that the console computes their
-	// hashes.
+	// papersPath is the URL path that receives a complaint's supporting documents, called papers.
 	papersPath = "complaints/papers"
-	// maxPapersSize is the largest total size of the files in a form, in bytes. The files
-	// themselves are not stored.
+	// maxPapersSize limits the total size of the files in a form, in bytes. The files are hashed,
+	// never stored.
 	maxPapersSize = 1 << 30
-	// maxPaperCount is the largest number of papers in a form.
+	// maxPaperCount limits the number of files in a form.
 	maxPaperCount = 20
-	// maxNoteSize is the largest size of the note, in bytes. The limit of an encrypted text is 8
-	// KiB, including the names and hashes of its papers.
+	// maxNoteSize limits the note, in bytes. The note is encrypted together with the names and
+	// hashes of the papers, and the total must fit in 8 KiB.
 	maxNoteSize = 4 << 10
 )
 
-// keptPaper is a paper (a file that proves something) that the page puts into its next form, so
-// that the person does not have to choose the file again. Kept is the paper as JSON, the value of a
-// hidden field.
-type keptPaper struct {
+// hiddenPaper carries a paper's name and hash over to the next form, so that the user need not select
+// the file again. Kept is the JSON value of the hidden field.
+type hiddenPaper struct {
 	client.Paper
 	Kept string
 }
 
-func keepPapers(papers []client.Paper) (kept []keptPaper) {
+func toHiddenPapers(papers []client.Paper) (hidden []hiddenPaper) {
 	for _, p := range papers {
 		text, _ := json.Marshal(p) // cannot fail, because a paper has only strings
-		kept = append(kept, keptPaper{p, string(text)})
+		hidden = append(hidden, hiddenPaper{p, string(text)})
 	}
-	return kept
+	return hidden
 }
 
-// parseKeptPapers parses the papers in the hidden fields of a form.
-func parseKeptPapers(form url.Values) (list []client.Paper, err error) {
+// parseHiddenPapers parses the papers in the hidden fields of a form.
+func parseHiddenPapers(form url.Values) (papers []client.Paper, err error) {
 	for _, text := range form["kept"] {
 		p := client.Paper{}
 		if json.Unmarshal([]byte(text), &p) != nil || p.Name == "" {
 			return nil, errForm
 		}
-		list = append(list, p)
+		papers = append(papers, p)
 	}
-	if len(list) > maxPaperCount {
-		return nil, fmt.Errorf("paper: %d are named; at most %d are possible", len(list), maxPaperCount)
+	if len(papers) > maxPaperCount {
+		return nil, fmt.Errorf("paper: %d are named; at most %d are possible", len(papers), maxPaperCount)
 	}
-	return list, nil
+	return papers, nil
 }
 
-// readFormWithPapers reads a form with files. It computes the hashes of the files, and neither
-// stores nor sends their content. The holder is the institution that has the files.
+// readFormWithPapers reads a multipart form. It hashes the attached files and discards their
+// content. holder is the institution that retains the originals.
 func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
 	v.Body = http.MaxBytesReader(v.w, v.Body, maxPapersSize)
 	parts, err := v.MultipartReader()
@@ -78,7 +76,7 @@ func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
 			return form, explainPapersError(err)
 		}
 		if part.FormName() != "paper" {
-			text, err := io.ReadAll(io.LimitReader(part, maxForm))
+			text, err := io.ReadAll(io.LimitReader(part, maxFormBytes))
 			if err != nil {
 				return form, explainPapersError(err)
 			}
@@ -88,11 +86,11 @@ func readFormWithPapers(v *visit, holder string) (form url.Values, err error) {
 		if part.FileName() == "" {
 			continue // no file was chosen
 		}
-		paper, err := client.PaperOf(fileName(part.FileName()), part, holder)
+		paper, err := client.PaperOf(cleanFileName(part.FileName()), part, holder)
 		if err != nil {
 			return form, explainPapersError(err)
 		}
-		form.Add("kept", keepPapers([]client.Paper{paper})[0].Kept)
+		form.Add("kept", toHiddenPapers([]client.Paper{paper})[0].Kept)
 	}
 	return form, errForm
 }
@@ -104,8 +102,8 @@ func explainPapersError(err error) error {
 	return errForm
 }
 
-// fileName removes directories, which some browsers send, and shortens long names.
-func fileName(name string) string {
+// cleanFileName strips the directory, which some browsers send, and truncates long names.
+func cleanFileName(name string) string {
 	name = path.Base(strings.ReplaceAll(strings.ToValidUTF8(name, "?"), `\`, "/"))
 	for len(name) > 200 {
 		_, size := utf8.DecodeLastRuneInString(name)
@@ -114,17 +112,17 @@ func fileName(name string) string {
 	return name
 }
 
-// readNoteAndPapers reads the note and the papers of a form. It masks numbers of persons in the
-// note and in the names of the papers, so that a preview shows the same text that is sent.
-func readNoteAndPapers(form url.Values) (words client.Words, err error) {
-	words.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
-	if len(words.Text) > maxNoteSize {
-		return words, fmt.Errorf("note: has %d bytes; at most %d are possible. Put the rest into a paper", len(words.Text), maxNoteSize)
+// readNoteAndPapers reads the note and the papers of a form. It masks personal numbers in the note
+// and the file names, so that the preview matches what will be sent.
+func readNoteAndPapers(form url.Values) (message client.Words, err error) {
+	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
+	if len(message.Text) > maxNoteSize {
+		return message, fmt.Errorf("note: has %d bytes; at most %d are possible. Put the rest into a paper", len(message.Text), maxNoteSize)
 	}
-	words.Text = mask.Text(words.Text)
-	words.Papers, err = parseKeptPapers(form)
-	for i := range words.Papers {
-		words.Papers[i].Name = mask.Text(words.Papers[i].Name)
+	message.Text = mask.Text(message.Text)
+	message.Papers, err = parseHiddenPapers(form)
+	for i := range message.Papers {
+		message.Papers[i].Name = mask.Text(message.Papers[i].Name)
 	}
-	return words, err
+	return message, err
 }

@@ -9,17 +9,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// receiptSuffix marks the value of an answer that goes through the hub. The hub has opened the
-// complaint for this institution, so the network accepts answers only from the hub. The receipt of
-// the person proves to the hub that the institution is allowed to answer.
+// receiptSuffix marks an answer option that must be forwarded through the hub. If the hub filed a
+// complaint on an institution's behalf, the network accepts follow-ups only from the hub. The
+// institution proves its right to follow up by presenting the complainant's receipt.
 const receiptSuffix = " receipt"
 
-// answersWithReceipt returns the answers that go through the hub and need the receipt of the
-// person. [client.ActsOn] returns all other answers. Taking the complaint back is offered only if
-// the person has opened the page with the receipt, because most people who look at a complaint have
-// none.
-func (d *complaintDesk) answersWithReceipt(v *visit, complaint *apiv1.Complaint, hub string) (answers []option) {
-	if ownReporter := d.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
+// answersWithReceipt returns the answers that must be forwarded through the hub; [client.ActsOn]
+// returns the rest. Withdrawal is offered only if the user found the complaint by its receipt,
+// because most viewers do not have the receipt.
+func (h *complaintHandlers) answersWithReceipt(v *visit, complaint *apiv1.Complaint, hub string) (answers []option) {
+	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
 		return nil
 	}
 	for _, answer := range []option{
@@ -37,9 +36,9 @@ func (d *complaintDesk) answersWithReceipt(v *visit, complaint *apiv1.Complaint,
 
 func needsReceipt(act string) bool { return strings.HasSuffix(act, receiptSuffix) }
 
-// passAnswer passes an answer to the hub, and returns to the page of the complaint.
-func (d *complaintDesk) passAnswer(v *visit, complaint *apiv1.Complaint, sealer *client.Sealer, author *client.Author, act risk.ComplaintAct, words client.Words) error {
-	if _, err := sealer.PassAct(v.Context(), d.node, author.Network, complaint, strings.TrimSpace(v.PostForm.Get("receipt")), act, words); err != nil {
+// forwardAnswer forwards an answer to the hub and redirects to the complaint's page.
+func (h *complaintHandlers) forwardAnswer(v *visit, complaint *apiv1.Complaint, sealer *client.Sealer, author *client.Author, act risk.ComplaintAct, message client.Words) error {
+	if _, err := sealer.PassAct(v.Context(), h.node, author.Network, complaint, strings.TrimSpace(v.PostForm.Get("receipt")), act, message); err != nil {
 		return err
 	}
 	return v.redirect("complaints/" + complaint.Id + "?passed=1")

@@ -15,37 +15,39 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// complaintNode has the calls to a node for the pages about complaints.
+// complaintNode is the part of the node API that the complaint pages use.
 type complaintNode interface {
 	client.SealingNode
 	client.PassedNode
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
-	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, each func(*apiv1.ListComplaintsResponse) error) (next string, err error)
+	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visitPage func(*apiv1.ListComplaintsResponse) error) (next string, err error)
 	PassToHub(ctx context.Context, r *client.ComplaintRequest) (node string, err error)
 }
 
-// complaintDesk is the state of the pages about complaints.
-type complaintDesk struct {
+// complaintHandlers serves the complaint pages. A complaint is a listed person's objection to the
+// listing.
+type complaintHandlers struct {
 	*Console
-	objections objections
+	objections objectionStore
 }
 
-// ProfileIs sets the file of the profile, to which the console adds new sealing keys.
+// ProfileIs sets the path of the profile file, so that the console can add new encryption keys to
+// it.
 func (c *Console) ProfileIs(file string) { c.profilePath = file }
 
 func (c *Console) complaintPages() pages {
-	d := &complaintDesk{Console: c}
+	d := &complaintHandlers{Console: c}
 	return pages{
 		"GET /complaints":                    d.complaintsPage,
 		"POST /complaints":                   d.findByReceipt,
-		"GET /complaints.csv":                d.complaintsSheet,
+		"GET /complaints.csv":                d.complaintsCSV,
 		"GET /complaints/new":                d.objectionPage,
 		"POST /" + papersPath:                d.handleComplaintForm,
 		"GET /complaints/objected/{number}":  d.sentObjectionPage,
 		"POST /complaints/objected/{number}": d.sendObjection,
-		"POST /complaints/passed":            d.openPassed,
-		"GET /complaints/passed/{number}":    d.passedPage,
-		"POST /complaints/key":               d.makeKey,
+		"POST /complaints/passed":            d.submitForwarded,
+		"GET /complaints/passed/{number}":    d.forwardedPage,
+		"POST /complaints/key":               d.createKey,
 		"GET /complaints/sign":               d.countersignPage,
 		"POST /complaints/sign":              d.countersign,
 		"GET /complaints/drafts/{id}":        d.draftFile,
@@ -60,8 +62,8 @@ func (c *Console) complaintPages() pages {
 	}
 }
 
-// Each list has a label for each word of one field of a complaint: its ground, its state, and the
-// basis on which the reporter confirms the listing.
+// Display labels for a complaint's ground, for its state, and for the basis on which the reporter
+// confirms a listing.
 var (
 	groundTexts = []field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
 		{Name: "wrong_facts", Label: "It did not happen as reported"}, {Name: "cured", Label: "It was true, and is not any more"}, {Name: "no_reason_given", Label: "Nobody told the person why"}}
@@ -75,9 +77,9 @@ var (
 		{Name: "with_police", Label: "a case is open with the police or a court"}, {Name: "not_cured", Label: "nothing was corrected"}}
 )
 
-// labelOf returns the label for a word of the protocol. It returns an unknown word of a newer
-// program unchanged.
-func (l locale) labelOf(labels []field, name string) string {
+// lookupLabel returns the translated label for a protocol term. It falls back to the term itself, which
+// may come from a newer release.
+func (l locale) lookupLabel(labels []field, name string) string {
 	index := slices.IndexFunc(labels, func(f field) bool { return f.Name == name })
 	if index < 0 {
 		return l.word(name)
@@ -88,17 +90,17 @@ func (l locale) labelOf(labels []field, name string) string {
 // complaintRow is one complaint in a table.
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
-	Next                                 string // who has to act; empty if the complaint is closed
+	Next                                 string // whose turn it is; empty if the complaint is closed
 	Left                                 string // time left; if closed, how late the last answer was
 	Due                                  string
 	DueMS                                int64
 	Late                                 bool
-	Ours                                 bool // this institution has to act next
+	Ours                                 bool // it is this institution's turn
 }
 
-func (d *complaintDesk) complaintRowOf(v *visit, complaint *apiv1.Complaint, reporterNames names, hub string) complaintRow {
-	ownReporter := d.node.Profile().Reporter
-	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: v.labelOf(groundTexts, complaint.Ground), State: v.labelOf(stateTexts, complaint.State), Reporter: reporterNames.nameOf(complaint.Reporter),
+func (h *complaintHandlers) newComplaintRow(v *visit, complaint *apiv1.Complaint, reporterNames nameMap, hub string) complaintRow {
+	ownReporter := h.node.Profile().Reporter
+	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: v.lookupLabel(groundTexts, complaint.Ground), State: v.lookupLabel(stateTexts, complaint.State), Reporter: reporterNames.displayName(complaint.Reporter),
 		Due: formatTime(complaint.DueMs), DueMS: complaint.DueMs, Late: complaint.Late}
 	switch complaint.WaitsFor {
 	case "reporter":
@@ -117,8 +119,7 @@ func (d *complaintDesk) complaintRowOf(v *visit, complaint *apiv1.Complaint, rep
 	return row
 }
 
-// daysLeftText returns a text with the time until a deadline, or with the time by which it was
-// missed.
+// daysLeftText formats the time until a deadline, or the delay if the deadline has passed.
 func (l locale) daysLeftText(timeLeft time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
@@ -130,8 +131,7 @@ func (l locale) daysLeftText(timeLeft time.Duration) string {
 	return l.withCount(phrase{"%d days left", "剩余 %d 天"}, int(timeLeft/day))
 }
 
-// daysLate returns the number of whole days by which a deadline was missed. Less than one day
-// counts as one.
+// daysLate returns the delay in whole days, but at least 1.
 func daysLate(timeLeft time.Duration) int {
 	const day = 24 * time.Hour
 	return max(1, int(-timeLeft/day))
@@ -141,28 +141,28 @@ type complaintsView struct {
 	Rows      []complaintRow
 	Views     []viewLink
 	Sheet     string
-	Partly    bool // there are more complaints than were read
+	Partly    bool // the list is truncated
 	Ours      int  // complaints that this institution has to answer
-	Late      int  // late complaints among them
+	Late      int  // how many of Ours are overdue
 	Passed    waitingRequests
-	Key       *keyNotice // nil if there is a sealing key
+	Key       *keyNotice // nil if the institution has an encryption key
 	Receipt   string
-	CanCosign bool // the person is an auditor, who signs decisions of the hub
+	CanCosign bool // the user is an auditor and cosigns hub decisions
 	CanObject bool // this institution can open complaints
 	Ended     bool // Rows are closed complaints
-	Fault     *fault
+	Fault     *errorView
 	pager
 }
 
-func (d *complaintDesk) complaintsPage(v *visit) error { return d.showComplaints(v, "", nil) }
+func (h *complaintHandlers) complaintsPage(v *visit) error { return h.showComplaints(v, "", nil) }
 
-func (d *complaintDesk) showComplaints(v *visit, receipt string, fault error) error {
-	rows, isPartial, err := d.readComplaints(v)
+func (h *complaintHandlers) showComplaints(v *visit, receipt string, formErr error) error {
+	rows, isPartial, err := h.readComplaints(v)
 	if err != nil {
 		return err
 	}
-	role := d.role()
-	page := &complaintsView{Partly: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, Sheet: address("complaints.csv", v.URL.Query())}
+	role := h.role()
+	page := &complaintsView{Partly: isPartial, Receipt: receipt, CanCosign: role == roleAuditor, CanObject: role != roleAuditor, Sheet: pageURL("complaints.csv", v.URL.Query())}
 	for _, r := range rows {
 		if r.Ours {
 			page.Ours++
@@ -171,37 +171,37 @@ func (d *complaintDesk) showComplaints(v *visit, receipt string, fault error) er
 			}
 		}
 	}
-	if page.pager, err = v.newPager("complaints", len(rows), pageRows); err != nil {
+	if page.pager, err = v.newPager("complaints", len(rows), rowsPerPage); err != nil {
 		return err
 	}
-	page.Rows, page.Views, page.Ended = rows[page.from:page.to], d.complaintViews(v), showsClosedComplaints(v)
+	page.Rows, page.Views, page.Ended = rows[page.from:page.to], h.complaintViews(v), showsClosedComplaints(v)
 	if page.CanObject {
-		if page.Key, err = d.missingKeyNotice(v, ""); err != nil {
+		if page.Key, err = h.missingKeyNotice(v, ""); err != nil {
 			return err
 		}
 	}
 	if role == roleHub {
-		page.Passed = d.readWaitingRequests(v)
+		page.Passed = h.readWaitingRequests(v)
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status, page.Fault = statusOf(fault), v.faultOf(fault)
+	if formErr != nil {
+		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
 	}
-	return v.show(status, "complaints.html", "Complaints", address("complaints", v.URL.Query()), page)
+	return v.show(status, "complaints.html", "Complaints", pageURL("complaints", v.URL.Query()), page)
 }
 
-func (d *complaintDesk) role() string {
-	if role := d.node.Profile().Role(); role == roleHub || role == roleAuditor {
+func (h *complaintHandlers) role() string {
+	if role := h.node.Profile().Role(); role == roleHub || role == roleAuditor {
 		return role
 	}
 	return roleMember
 }
 
-func (d *complaintDesk) complaintViews(v *visit) (links []viewLink) {
+func (h *complaintHandlers) complaintViews(v *visit) (links []viewLink) {
 	current := v.URL.Query().Get("view")
 	for _, view := range []struct{ name, title string }{{"", v.translate("Open")}, {"all", v.translate("Open at all institutions")}, {viewClosed, v.translate("Closed")}, {viewLate, v.either("Late", "逾期")}} {
-		if view.name == "all" && d.role() != roleMember {
-			continue // there, the view "Open" has all institutions already
+		if view.name == "all" && h.role() != roleMember {
+			continue // for the hub and auditors, "Open" already shows all
 		}
 		page := "complaints"
 		if view.name != "" {
@@ -212,9 +212,8 @@ func (d *complaintDesk) complaintViews(v *visit) (links []viewLink) {
 	return links
 }
 
-// viewClosed and viewLate are names of views in addresses. The view viewClosed has the closed
-// complaints. The view viewLate has the open and closed complaints whose last answer was late or is
-// late now.
+// Values of the "view" query parameter. viewLate selects complaints, open or closed, whose last
+// deadline was missed.
 const viewClosed, viewLate = "ended", "late"
 
 func showsClosedComplaints(v *visit) bool {
@@ -222,7 +221,6 @@ func showsClosedComplaints(v *visit) bool {
 	return view == viewClosed || view == viewLate
 }
 
-// closedStates returns the states of closed complaints.
 func closedStates() (states []string) {
 	for s := risk.Conceded; s <= risk.Void; s++ {
 		states = append(states, s.String())
@@ -230,16 +228,15 @@ func closedStates() (states []string) {
 	return states
 }
 
-// readComplaints reads the complaints of the chosen view. Complaints that this institution has to
-// answer come first, then all others by their deadline. Closed complaints are sorted by their end,
-// the newest first.
-func (d *complaintDesk) readComplaints(v *visit) (rows []complaintRow, isPartial bool, err error) {
-	ownReporter := d.node.Profile().Reporter
+// readComplaints returns the complaints of the selected view. Open complaints are sorted by
+// deadline, with this institution's turn first. Closed complaints are sorted newest first.
+func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPartial bool, err error) {
+	ownReporter := h.node.Profile().Reporter
 	filters := []*apiv1.ListComplaintsRequest{{}}
-	isMember := d.role() == roleMember
+	isMember := h.role() == roleMember
 	switch v.URL.Query().Get("view") {
 	case "":
-		if isMember { // about its listings, or filed by it and waiting for papers
+		if isMember { // against our listings, or ours and awaiting papers
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
 		}
 	case "all":
@@ -258,22 +255,22 @@ func (d *complaintDesk) readComplaints(v *visit) (rows []complaintRow, isPartial
 			filter.Reporter, filter.Passed = ownReporter, true
 		}
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return nil, false, err
 	}
-	network, err := d.node.Network(v.Context())
+	network, err := h.node.Network(v.Context())
 	if err != nil {
 		return nil, false, err
 	}
 	for i, filter := range filters {
-		filter.Limit = sheetRows
-		next, err := d.node.Complaints(v.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
+		filter.Limit = maxCSVRows
+		next, err := h.node.Complaints(v.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
 			for _, c := range page.Complaints {
 				if i != 0 && !showsClosedComplaints(v) && (c.Filer != ownReporter || c.Reporter == ownReporter) {
 					continue
 				}
-				row := d.complaintRowOf(v, c, reporterNames, network.Hub)
+				row := h.newComplaintRow(v, c, reporterNames, network.Hub)
 				row.addLastDue(v.locale, c, page.Closed)
 				if row.Late || v.URL.Query().Get("view") != viewLate {
 					rows = append(rows, row)
@@ -290,54 +287,55 @@ func (d *complaintDesk) readComplaints(v *visit) (rows []complaintRow, isPartial
 		return rows, isPartial, nil
 	}
 	slices.SortStableFunc(rows, func(a, b complaintRow) int {
-		return cmp.Or(rankOurs(a)-rankOurs(b), cmp.Compare(a.DueMS, b.DueMS))
+		return cmp.Or(oursFirstRank(a)-oursFirstRank(b), cmp.Compare(a.DueMS, b.DueMS))
 	})
 	return rows, isPartial, nil
 }
 
-func rankOurs(r complaintRow) int {
+func oursFirstRank(r complaintRow) int {
 	if r.Ours {
 		return 0
 	}
 	return 1
 }
 
-func (d *complaintDesk) complaintsSheet(v *visit) error {
-	rows, _, err := d.readComplaints(v)
+func (h *complaintHandlers) complaintsCSV(v *visit) error {
+	rows, _, err := h.readComplaints(v)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Complaint"), v.translate("Listing"), v.translate("What is wrong"), v.translate("State"), v.translate("Next"), v.translate("Due"), v.translate("Late"), v.translate("Reported by")}}
+	table := [][]string{{v.translate("Complaint"), v.translate("Listing"), v.translate("What is wrong"), v.translate("State"), v.translate("Next"), v.translate("Due"), v.translate("Late"), v.translate("Reported by")}}
 	for _, r := range rows {
 		lateText := v.translate("no")
 		if r.Late {
 			lateText = v.translate("yes")
 		}
-		sheet = append(sheet, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.Next, r.Due, lateText, r.Reporter})
+		table = append(table, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.Next, r.Due, lateText, r.Reporter})
 	}
-	return v.sendSheet("complaints", sheet)
+	return v.sendCSV("complaints", table)
 }
 
-// findByReceipt opens the complaint that belongs to a receipt. The receipt itself never gets into
-// an address.
-func (d *complaintDesk) findByReceipt(v *visit) error {
+// findByReceipt redirects to the complaint for a receipt. The receipt is secret, so it never
+// appears in a URL.
+func (h *complaintHandlers) findByReceipt(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
 	text := strings.TrimSpace(v.PostForm.Get("receipt"))
 	id, err := client.ParseReceipt(text)
 	if err == nil {
-		if _, err = d.node.Complaint(v.Context(), id.String(), 0); isMissing(err) && d.objectionAtHub(v.Context(), id.String()) != nil {
+		if _, err = h.node.Complaint(v.Context(), id.String(), 0); isNotFound(err) && h.objectionAtHub(v.Context(), id.String()) != nil {
 			err = nil
 		}
 	}
 	if err != nil {
-		return d.showComplaints(v, text, v.receiptError(err))
+		return h.showComplaints(v, text, v.receiptError(err))
 	}
 	return v.redirect("complaints/" + id.String() + "?shown=1")
 }
 
-// receiptError explains the error if no complaint has the receipt.
+// receiptError explains why a receipt may match no complaint. Temporary errors are returned
+// unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
 		return errors.New(l.translate("receipt: no complaint has it. The hub may not have opened the complaint yet, which takes a few days. Or a digit is wrong, or the complaint ended more than half a year ago"))

@@ -10,78 +10,80 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// possibleReaders returns the institutions to which the hub can show the person's texts.
-func (d *complaintDesk) possibleReaders(v *visit, complaint *apiv1.Complaint, hub string) ([]institutionChoice, error) {
+// possibleReaders returns the institutions with which the hub can share a complaint's encrypted
+// texts.
+func (h *complaintHandlers) possibleReaders(v *visit, complaint *apiv1.Complaint, hub string) ([]institutionChoice, error) {
 	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 })
-	if !hasTexts || d.node.Profile().Reporter != hub {
+	if !hasTexts || h.node.Profile().Reporter != hub {
 		return nil, nil
 	}
-	auditors, otherInstitutions, err := d.institutionsWithKeys(v, hub)
-	list := append(auditors, otherInstitutions...)
-	v.addOtherNames(list)
-	return list, err
+	auditors, otherInstitutions, err := h.institutionsWithKeys(v, hub)
+	readers := append(auditors, otherInstitutions...)
+	v.addAliases(readers)
+	return readers, err
 }
 
-// institutionsWithKeys returns the live institutions that have a sealing key, without the hub.
-func (d *complaintDesk) institutionsWithKeys(v *visit, hub string) (auditors, others []institutionChoice, err error) {
-	list, err := d.node.Institutions(v.Context())
+// institutionsWithKeys returns the live institutions, other than the hub, that have registered an
+// encryption key.
+func (h *complaintHandlers) institutionsWithKeys(v *visit, hub string) (auditors, others []institutionChoice, err error) {
+	institutions, err := h.node.Institutions(v.Context())
 	if err != nil {
 		return nil, nil, err
 	}
-	keys, _, err := d.node.SealingKeys(v.Context())
+	keys, _, err := h.node.SealingKeys(v.Context())
 	if err != nil {
 		return nil, nil, err
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, institution := range list {
+	for _, institution := range institutions {
 		switch {
 		case institution.Stage != risk.StageLive.String() || keys[institution.Reporter] == nil || institution.Reporter == hub:
 		case institution.Role == risk.RoleAuditor.String():
-			auditors = append(auditors, institutionChoice{Value: institution.Reporter, Name: reporterNames.nameOf(institution.Reporter)})
+			auditors = append(auditors, institutionChoice{Value: institution.Reporter, Name: reporterNames.displayName(institution.Reporter)})
 		default:
-			others = append(others, institutionChoice{Value: institution.Reporter, Name: reporterNames.nameOf(institution.Reporter)})
+			others = append(others, institutionChoice{Value: institution.Reporter, Name: reporterNames.displayName(institution.Reporter)})
 		}
 	}
 	return auditors, others, nil
 }
 
-// shareTexts encrypts the person's texts for one more institution, so that it can read them.
-func (d *complaintDesk) shareTexts(v *visit) error {
+// shareTexts re-encrypts a complaint's texts for one more institution.
+func (h *complaintHandlers) shareTexts(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	complaint, err := d.findComplaint(v, v.PathValue("id"))
+	complaint, err := h.findComplaint(v, v.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	size, err := d.shareTextsWith(v, complaint, v.PostForm.Get("reader"))
+	size, err := h.shareTextsWith(v, complaint, v.PostForm.Get("reader"))
 	if err != nil {
-		return d.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
+		return h.showComplaint(v, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
 	}
 	return v.redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
 }
 
-func (d *complaintDesk) shareTextsWith(v *visit, complaint *apiv1.Complaint, reader string) (size uint64, err error) {
+func (h *complaintHandlers) shareTextsWith(v *visit, complaint *apiv1.Complaint, reader string) (size uint64, err error) {
 	if reader == "" {
 		return 0, errors.New(v.translate("reader: is missing; choose an institution"))
 	}
-	readers, err := d.possibleReaders(v, complaint, d.node.Profile().Reporter)
+	readers, err := h.possibleReaders(v, complaint, h.node.Profile().Reporter)
 	if err == nil {
-		reader, err = findChosen("reader", readers, reader)
+		reader, err = resolveInstitution("reader", readers, reader)
 	}
 	if err != nil {
 		return 0, err
 	}
-	sealer, err := client.NewSealer(v.Context(), d.node)
+	sealer, err := client.NewSealer(v.Context(), h.node)
 	if err != nil {
 		return 0, err
 	}
-	d.keys.RLock()
-	sealedAnswer, err := sealer.PrepareShare(d.node.Profile(), complaint, reader)
-	d.keys.RUnlock()
+	h.keysMu.RLock()
+	sealedAnswer, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
+	h.keysMu.RUnlock()
 	if errors.Is(err, client.ErrNothingToShare) {
 		err = errors.New(v.translate("complaint: has no text that the sealing_keys of your profile can open"))
 	}

@@ -196,15 +196,15 @@ func TestBadInputIsExplainedAndStaysInForm(t *testing.T) {
 	n := &fakeNode{fakeRiskData: fakeRiskData{answer: &apiv1.CheckResponse{Advice: "allow"}}}
 	p := openConsole(t, n, "")
 	for _, c := range []struct {
-		name, fault string
-		fields      []string
+		name, formErr string
+		fields        []string
 	}{
 		{"no subject", "subject: is missing", []string{"transaction_id", "T-7"}},
 		{"an amount without its currency", "“Currency” is missing", []string{"transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid category code", "“Merchant category code”: ", []string{"transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid identifier", "ip: ", []string{"transaction_id", "T-7", "kind", "ip", "value", "nowhere"}},
 	} {
-		t.Run(c.name, func(t *testing.T) { wantTexts(t, p.send(400, "ask", c.fields...), c.fault, `value="T-7"`) })
+		t.Run(c.name, func(t *testing.T) { wantTexts(t, p.send(400, "ask", c.fields...), c.formErr, `value="T-7"`) })
 	}
 	if n.checks != 0 {
 		t.Errorf("the node was asked %d times", n.checks)

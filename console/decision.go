@@ -20,8 +20,8 @@ type factsView struct{ About, Facts string }
 
 func (c *Console) decisionPage(v *visit) error { return c.showDecision(v, "", nil) }
 
-// decisionInAddress reads the decision (the record of an answer) that the address names.
-func (c *Console) decisionInAddress(v *visit) (*apiv1.Decision, error) {
+// decisionFromURL reads the decision (the record of an answer) that the address names.
+func (c *Console) decisionFromURL(v *visit) (*apiv1.Decision, error) {
 	id := v.PathValue("id")
 	if _, err := hex.DecodeString(id); err != nil {
 		return nil, errNoPage
@@ -102,7 +102,7 @@ func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID 
 	if transactionID == "" {
 		return nil, nil
 	}
-	_, err = c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: sheetRows}, func(page *apiv1.ListDecisionsResponse) error {
+	_, err = c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: maxCSVRows}, func(page *apiv1.ListDecisionsResponse) error {
 		answers = append(answers, page.GetDecisions()...)
 		return nil
 	})
@@ -111,7 +111,7 @@ func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID 
 
 // recordIdentityCheck records that the payer was identified, as the advice step_up asks.
 func (c *Console) recordIdentityCheck(v *visit) error {
-	d, err := c.decisionInAddress(v)
+	d, err := c.decisionFromURL(v)
 	if err != nil {
 		return err
 	}

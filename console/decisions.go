@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// pageRows is the number of decisions on a page. sheetRows is the largest number of decisions
+	// rowsPerPage is the number of decisions on a page. maxCSVRows is the largest number of decisions
 	// in a CSV file.
-	pageRows, sheetRows = 50, 10_000
+	rowsPerPage, maxCSVRows = 50, 10_000
 )
 
 // decisionsView is the page on which a person searches for decisions (records of answers).
 type decisionsView struct {
 	Form    []field
 	Subject subjectRow // to search for
-	About   string     // the searched subject as it is in the address; see subjectText
+	About   string     // the searched subject as it is in the address; see encodeSubject
 	Named   string     // role and kind of the searched subject in words
 	Choice  subjectChoice
-	Fault   *fault
+	Fault   *errorView
 	Rows    []decisionRow
 	Next    string   // address of the next page
 	Sheet   string   // address of the same list as a CSV file
@@ -54,7 +54,7 @@ type decisionRow struct {
 	AtMS                                                  int64
 }
 
-func decisionRowOf(d *apiv1.Decision) decisionRow {
+func newDecisionRow(d *apiv1.Decision) decisionRow {
 	var why []string
 	for _, r := range d.Answer.GetReasons() {
 		why = append(why, cmp.Or(r.Rule, r.Listing))
@@ -78,7 +78,7 @@ func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (
 	found.lastResponse = &apiv1.ListDecisionsResponse{}
 	found.next, err = c.node.Decisions(v.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			found.rows = append(found.rows, decisionRowOf(d))
+			found.rows = append(found.rows, newDecisionRow(d))
 		}
 		found.lastResponse = page
 		return nil
@@ -88,37 +88,37 @@ func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (
 
 func (c *Console) decisionsPage(v *visit) error {
 	query := v.URL.Query()
-	request, form, err := filterOf(query)
+	request, form, err := parseFilter(query)
 	page := &decisionsView{Form: form, Subject: subjectRow{Kind: risk.KindAccount.String()}}
 	if len(query) == 0 {
 		page.Totals = c.stoppedTotals(v)
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.About, page.Named = query.Get("subject"), v.subject(request.Subject.Role, request.Subject.Kind)
+			page.About, page.Named = query.Get("subject"), v.subjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = subjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
-		request.Limit = pageRows
+		request.Limit = rowsPerPage
 		var found foundDecisions
 		found, err = c.findDecisions(v, request)
 		page.Rows, page.Gaps = found.rows, v.explainMissingDecisions(request, &found)
 		if found.next != "" {
 			query.Set("after", found.next)
-			page.Next = address("decisions", query)
+			page.Next = pageURL("decisions", query)
 		}
 	}
 	query.Del("after")
-	page.Sheet = address("decisions.csv", query)
+	page.Sheet = pageURL("decisions.csv", query)
 	return v.showDecisions(page, err)
 }
 
 func (v *visit) showDecisions(page *decisionsView, err error) error {
 	status := http.StatusOK
 	if err != nil {
-		status = statusOf(err)
+		status = httpStatus(err)
 	}
-	page.Fault, page.Choice = v.faultOf(err), identifierChoices
-	return v.show(status, "decisions.html", "Decisions", address("decisions", v.URL.Query()), page)
+	page.Fault, page.Choice = v.explainError(err), identifierChoices
+	return v.show(status, "decisions.html", "Decisions", pageURL("decisions", v.URL.Query()), page)
 }
 
 // explainMissingDecisions explains which decisions can be missing from a list, and why.
@@ -165,20 +165,20 @@ func (c *Console) searchDecisions(v *visit) error {
 	if subject.Value != "" {
 		tokens, err := c.node.DecisionSubject(v.Context(), subject.fieldName(), subject.Value)
 		if err != nil {
-			_, form, _ := filterOf(query)
+			_, form, _ := parseFilter(query)
 			return v.showDecisions(&decisionsView{Form: form, Subject: subject}, err)
 		}
-		query.Set("subject", subjectText(tokens))
+		query.Set("subject", encodeSubject(tokens))
 	}
-	return v.redirect(address("decisions", query))
+	return v.redirect(pageURL("decisions", query))
 }
 
-func (c *Console) decisionsSheet(v *visit) error {
-	request, _, err := filterOf(v.URL.Query())
+func (c *Console) decisionsCSV(v *visit) error {
+	request, _, err := parseFilter(v.URL.Query())
 	if err != nil {
 		return err
 	}
-	request.Limit = sheetRows
+	request.Limit = maxCSVRows
 	found, err := c.findDecisions(v, request)
 	if err != nil {
 		return err // an incomplete list would look complete
@@ -186,13 +186,13 @@ func (c *Console) decisionsSheet(v *visit) error {
 	if len(found.lastResponse.Unreachable) > 0 {
 		return errors.New(v.explainMissingDecisions(request, &found)[0])
 	}
-	sheet := [][]string{{v.translate("Time"), v.translate("Advice"), v.translate("Transaction id"), v.translate("Amount"), v.translate("Currency"), v.translate("Phase"), v.translate("Reasons"), v.translate("Outcome"), v.translate("Decision"), v.translate("Authorization")}}
+	table := [][]string{{v.translate("Time"), v.translate("Advice"), v.translate("Transaction id"), v.translate("Amount"), v.translate("Currency"), v.translate("Phase"), v.translate("Reasons"), v.translate("Outcome"), v.translate("Decision"), v.translate("Authorization")}}
 	for _, r := range found.rows {
-		sheet = append(sheet, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Why, cmp.Or(r.Found, r.Authorized), r.ID, r.Authorized})
+		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Why, cmp.Or(r.Found, r.Authorized), r.ID, r.Authorized})
 	}
 	name := "decisions"
 	if found.next != "" {
 		name = "decisions-newest-10000"
 	}
-	return v.sendSheet(name, sheet)
+	return v.sendCSV(name, table)
 }

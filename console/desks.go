@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Roles of a certificate.
+// Roles that a certificate can carry.
 const roleMember, roleHub, roleAuditor = "member", "hub", "auditor"
 
-// section is a page in a menu. The pages below its path belong to it too.
+// section is a page in a menu, together with all pages below its path.
 type section struct{ Path, Title string }
 
-// sections has the pages in the menus of all roles.
+// sections lists the menu pages of all roles.
 var sections = []section{
 	{"inbox", "Inbox"},
 	{"today", "Today"},
@@ -39,19 +39,18 @@ var sections = []section{
 	{"then", "Past answers"},
 }
 
-// sectionOfPath maps the first part of an address to the section in which the menu shows the page.
-// It has only pages whose address does not begin with the path of their section.
-var sectionOfPath = map[string]string{"found": "listings"}
+// sectionByPath assigns a section to pages whose path lies outside it. The key is the first path
+// segment.
+var sectionByPath = map[string]string{"found": "listings"}
 
-// menuEntry is an entry of a menu. It opens the first of its pages. All of its pages are tabs under
-// the title.
+// menuEntry is a top-level menu item. Its pages appear as tabs.
 type menuEntry struct {
 	Title, Chinese string
 	Icon           string
 	Tabs           []section
 }
 
-// Path is the page that the entry opens.
+// Path returns the page that the entry opens, which is its first tab.
 func (e menuEntry) Path() string { return e.Tabs[0].Path }
 
 func newMenuEntry(title, chinese, icon, paths string) menuEntry {
@@ -63,8 +62,8 @@ func newMenuEntry(title, chinese, icon, paths string) menuEntry {
 	return e
 }
 
-// hubListings is the page with the hub's own listings. Its title is not "Our listings", because at
-// the hub this could mean the listings of the whole network.
+// hubListings replaces the title "Our listings", which at the hub could be read as all listings of
+// the network.
 var hubListings = section{Path: "listings", Title: "Listings of the hub"}
 
 // withTab replaces the tab that has the same path.
@@ -74,7 +73,7 @@ func (e menuEntry) withTab(tab section) menuEntry {
 	return e
 }
 
-// menus has the menu of each role. The first page of the first entry is the start page.
+// menus holds the menu of each role. The first tab of the first entry is the start page.
 var menus = map[string][]menuEntry{
 	roleMember: {
 		newMenuEntry("Today", "今日", "home", "inbox"),
@@ -99,7 +98,7 @@ var menus = map[string][]menuEntry{
 	},
 }
 
-// Pages returns the paths of all pages in the role's menu, in their order.
+// Pages returns the paths of all pages in the role's menu, in menu order.
 func (c *Console) Pages() (paths []string) {
 	for _, e := range c.menu {
 		for _, tab := range e.Tabs {
@@ -109,10 +108,10 @@ func (c *Console) Pages() (paths []string) {
 	return paths
 }
 
-// findMenuEntry finds the entry and the tab of a page. Both are empty if the role's menu does not
-// lead to the page.
+// findMenuEntry returns the menu entry and the tab that contain a page, or zero values if the
+// role's menu has none.
 func (c *Console) findMenuEntry(path string) (entry menuEntry, tab string) {
-	path = cmp.Or(sectionOfPath[firstPart(path)], path)
+	path = cmp.Or(sectionByPath[firstSegment(path)], path)
 	for _, e := range c.menu {
 		for _, s := range e.Tabs {
 			if (path == s.Path || strings.HasPrefix(path, s.Path+"/")) && len(s.Path) > len(tab) {
@@ -123,14 +122,12 @@ func (c *Console) findMenuEntry(path string) (entry menuEntry, tab string) {
 	return entry, tab
 }
 
-// firstPart returns the first part of a path. It identifies the section.
-func firstPart(path string) string {
+func firstSegment(path string) string {
 	name, _, _ := strings.Cut(path, "/")
 	return name
 }
 
-// searchHints has the hint in the search field for each role. The hint names the things that the
-// search can find.
+// searchHints holds the placeholder text of the search field for each role.
 var searchHints = map[string]struct{ english, chinese string }{
 	roleMember:  {"Order, merchant, phone, listing or decision", "订单号、商户号、手机号、名单或决策编号"},
 	roleHub:     {"Institution, merchant, listing, rule or complaint", "机构、商户号、名单、规则或申诉编号"},

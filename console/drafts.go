@@ -16,72 +16,72 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// draftsPerPage is the number of drafts (commands that still need signatures) on a page. A node
-// stores 64 at most.
+// draftsPerPage is the page size of the list of drafts. A draft is a command that is still
+// collecting signatures. A node stores up to 64 drafts.
 const draftsPerPage = 20
 
-// draftRow is a draft that the node stores.
+// draftRow is one draft in the list.
 type draftRow struct {
 	ID, Head, Author, Comment, Fault string
 	Warnings                         int
 	SignedBy, ToSign                 []signerView
 	Ends                             int64  // when the draft expires, in Unix ms
 	Left                             string // time left until the draft expires
-	Mine                             bool   // a key of the profile still has to sign
-	Ready                            bool   // all have signed
+	Mine                             bool   // this profile's signature is still missing
+	Ready                            bool   // all signatures are present
 }
 
-// signerView is a key of the hub.
+// signerView is one of the hub's signing keys.
 type signerView struct {
 	Key      string
-	Mine     bool // the profile has the key
-	IsOwnKey bool // it is the person's own key, and not another key of the profile
+	Mine     bool // the key is in this profile
+	IsOwnKey bool // the key is the profile's first, the user's own
 }
 
 type draftsView struct {
 	Rows  []draftRow
 	Done  string // ledger size after the last draft was sent
-	Fault *fault
+	Fault *errorView
 	pager
 }
 
 func (c *Console) draftsPage(v *visit) error { return c.showDrafts(v, nil) }
 
-func (c *Console) showDrafts(v *visit, fault error) error {
+func (c *Console) showDrafts(v *visit, formErr error) error {
 	rows, page, err := c.readDrafts(v, draftsPerPage)
 	if err != nil {
 		return err
 	}
-	view := &draftsView{Rows: rows, pager: page, Fault: v.faultOf(fault)}
+	view := &draftsView{Rows: rows, pager: page, Fault: v.explainError(formErr)}
 	if size := v.URL.Query().Get("done"); isNumber(size) {
 		view.Done = size
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "drafts.html", "Second signatures", "drafts", view)
 }
 
-func (c *Console) readDrafts(v *visit, rows int) (out []draftRow, page pager, err error) {
-	list, err := c.node.Drafts(v.Context())
+func (c *Console) readDrafts(v *visit, pageSize int) (rows []draftRow, page pager, err error) {
+	drafts, err := c.node.Drafts(v.Context())
 	if err != nil {
 		return nil, page, err
 	}
-	if page, err = v.newPager("drafts", len(list), rows); err != nil || len(list) == 0 {
+	if page, err = v.newPager("drafts", len(drafts), pageSize); err != nil || len(drafts) == 0 {
 		return nil, page, err
 	}
 	ownKeys, err := c.ownKeys()
 	if err != nil {
 		return nil, page, err
 	}
-	for _, draft := range list[page.from:page.to] {
-		out = append(out, c.draftRow(v, draft, ownKeys))
+	for _, draft := range drafts[page.from:page.to] {
+		rows = append(rows, c.draftRow(v, draft, ownKeys))
 	}
-	return out, page, nil
+	return rows, page, nil
 }
 
-// ownKeys returns the ids of the profile's keys. The first one is the person's own.
+// ownKeys returns the ids of the profile's signing keys. The first is the user's own key.
 func (c *Console) ownKeys() ([]risk.ID, error) {
 	signer, err := c.node.Cosigner()
 	if err != nil {
@@ -90,7 +90,7 @@ func (c *Console) ownKeys() ([]risk.ID, error) {
 	return signer.KeyIDs(), nil
 }
 
-// draftRow explains a draft with the present data of the network, which may have changed since the
+// draftRow describes a draft against the network's current state, which may have changed since the
 // draft was written.
 func (c *Console) draftRow(v *visit, draft client.KeptDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
@@ -100,23 +100,23 @@ func (c *Console) draftRow(v *visit, draft client.KeptDraft, ownKeys []risk.ID) 
 	}
 	row.addSigners(v, draft.Draft, ownKeys)
 	explainer, err := c.explainer(v)
-	var deeds []explain.Deed
+	var effects []explain.Deed
 	if err == nil {
-		deeds, err = explainer.Draft(v.Context(), draft.Draft)
+		effects, err = explainer.Draft(v.Context(), draft.Draft)
 	}
 	if err != nil {
 		row.Fault = err.Error()
 		return row
 	}
 	row.Author = v.format(explainer.Who(draft.Draft.Author()))
-	row.Head = v.deedOf(&deeds[0]).Head
-	for i := range deeds {
-		row.Warnings += len(deeds[i].Warnings)
+	row.Head = v.newEffectView(&effects[0]).Head
+	for i := range effects {
+		row.Warnings += len(effects[i].Warnings)
 	}
 	return row
 }
 
-// addSigners fills in which keys have signed, and which are missing.
+// addSigners fills in which keys have signed and which have not.
 func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []risk.ID) {
 	signerViews := func(ids []risk.ID) (out []signerView) {
 		for _, id := range ids {
@@ -131,7 +131,7 @@ func (r *draftRow) addSigners(v *visit, draft *client.CommandDraft, ownKeys []ri
 	r.Ends, r.Left = draft.EndsAt().UnixMilli(), v.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
 
-// timeLeftText writes the time that is left in hours and minutes.
+// timeLeftText formats d in hours and minutes.
 func (l locale) timeLeftText(d time.Duration) string {
 	if d <= 0 {
 		return l.translate("expired")
@@ -139,69 +139,69 @@ func (l locale) timeLeftText(d time.Duration) string {
 	return l.translate("%d h %d min", int(d.Hours()), int(d.Minutes())%60)
 }
 
-func (c *Console) draftsSheet(v *visit) error {
-	rows, _, err := c.readDrafts(v, sheetRows)
+func (c *Console) draftsCSV(v *visit) error {
+	rows, _, err := c.readDrafts(v, maxCSVRows)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Draft"), v.translate("What it does"), v.translate("In the name of"), v.translate("Comment"), v.translate("Signed by"), v.translate("Still to sign"), v.translate("Valid until")}}
+	table := [][]string{{v.translate("Draft"), v.translate("What it does"), v.translate("In the name of"), v.translate("Comment"), v.translate("Signed by"), v.translate("Still to sign"), v.translate("Valid until")}}
 	for _, r := range rows {
 		head := r.Head
 		if r.Fault != "" {
 			head = r.Fault
 		}
-		sheet = append(sheet, []string{r.ID, head, r.Author, r.Comment, keysText(r.SignedBy), keysText(r.ToSign), formatTime(r.Ends)})
+		table = append(table, []string{r.ID, head, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.ToSign), formatTime(r.Ends)})
 	}
-	return v.sendSheet("drafts", sheet)
+	return v.sendCSV("drafts", table)
 }
 
-func keysText(list []signerView) string {
+func joinKeys(signers []signerView) string {
 	var keys []string
-	for _, s := range list {
+	for _, s := range signers {
 		keys = append(keys, s.Key)
 	}
 	return strings.Join(keys, " ")
 }
 
-// draftView is one draft with all its effects. If they cannot be explained, the person cannot sign
-// it.
+// draftView is the page of one draft and its effects. The user can sign only if the effects can be
+// explained.
 type draftView struct {
 	draftRow
-	Deeds []draftedDeed
-	// Read is a hash of the commands that the page shows. The button to sign sends Read back. If
-	// the node has other commands by then, the hash differs and nothing is signed.
+	Deeds []draftEffect
+	// Read is a hash of the commands shown. The form posts it back, so that nothing is signed if
+	// the draft has changed in the meantime.
 	Read           string
 	Subject        subjectRow
 	Choice         subjectChoice
-	HasOnlyTokens  bool // the draft has tokens (keyed hashes), and no identifiers
-	Problem        *fault
-	Waits          bool // the person has signed, and other signatures are missing
+	HasOnlyTokens  bool // subjects appear only as hashes, not in clear text
+	Problem        *errorView
+	Waits          bool // the user has signed and is waiting for others
 	HasSeveralKeys bool // the profile has several keys
 }
 
-// draftedDeed describes the effect of one command in a draft.
-type draftedDeed struct {
-	deedView
+// draftEffect describes the effect of one command in a draft.
+type draftEffect struct {
+	effectView
 	OwnTrial string // result of a trial in this console; empty without one
 }
 
-func (c *Console) describeDeed(v *visit, deed *explain.Deed, params risk.Params) draftedDeed {
-	described := draftedDeed{deedView: v.deedOf(deed)}
-	described.Change = c.changeOf(v, params)
-	if described.Set == 0 {
-		return described
+func (c *Console) describeDraftEffect(v *visit, effect *explain.Deed, params risk.Params) draftEffect {
+	view := draftEffect{effectView: v.newEffectView(effect)}
+	view.Change = c.ruleChanges(v, params)
+	if view.Set == 0 {
+		return view
 	}
-	if source, err := c.node.RuleSource(v.Context(), described.Set); err == nil {
-		if ownTrial := c.trialOf(source); ownTrial != nil && ownTrial.Text != described.Trial {
-			described.OwnTrial = ownTrial.Text
+	if source, err := c.node.RuleSource(v.Context(), view.Set); err == nil {
+		if ownTrial := c.lastTrial(source); ownTrial != nil && ownTrial.Text != view.Trial {
+			view.OwnTrial = ownTrial.Text
 		}
 	}
-	return described
+	return view
 }
 
 func (c *Console) draftPage(v *visit) error { return c.showDraft(v, nil, subjectRow{}) }
 
-func (c *Console) showDraft(v *visit, fault error, subject subjectRow) error {
+func (c *Console) showDraft(v *visit, formErr error, subject subjectRow) error {
 	draft, err := c.findDraft(v)
 	if err != nil {
 		return err
@@ -212,29 +212,29 @@ func (c *Console) showDraft(v *visit, fault error, subject subjectRow) error {
 	}
 	page := &draftView{draftRow: draftRow{ID: draft.ID().String()}, Read: hashCommands(draft), Subject: subject, Choice: identifierChoices, HasSeveralKeys: len(ownKeys) > 1}
 	page.addSigners(v, draft, ownKeys)
-	deeds, author, err := c.explainDraft(v, draft, subject, nil)
-	if fault == nil {
-		fault = err
+	effects, author, err := c.explainDraft(v, draft, subject, nil)
+	if formErr == nil {
+		formErr = err
 	}
 	if err != nil { // nobody should sign a draft that cannot be explained
 		page.Mine, page.Ready = false, false
 	}
-	page.Author, page.Problem = author, v.faultOf(fault)
-	page.Waits = fault == nil && !page.Mine && !page.Ready && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.Mine })
+	page.Author, page.Problem = author, v.explainError(formErr)
+	page.Waits = formErr == nil && !page.Mine && !page.Ready && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.Mine })
 	commands, _ := draft.Commands()
-	for i := range deeds {
-		page.Deeds = append(page.Deeds, c.describeDeed(v, &deeds[i], commands[i].Params))
+	for i := range effects {
+		page.Deeds = append(page.Deeds, c.describeDraftEffect(v, &effects[i], commands[i].Params))
 	}
 	page.HasOnlyTokens = slices.ContainsFunc(commands, func(command *risk.Command) bool { return len(command.Items) > 0 })
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
 }
 
-// explainDraft explains a draft, as `risknet sign` does before it asks for a signature. It returns
-// an error if the draft is not about the given subject.
+// explainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
+// set, it fails unless the draft concerns that subject.
 func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject subjectRow, reader *client.Profile) ([]explain.Deed, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
@@ -258,38 +258,37 @@ func (c *Console) explainDraft(v *visit, draft *client.CommandDraft, subject sub
 	}
 	explainer.ReaderProfile = reader
 	author := v.format(explainer.Who(draft.Author()))
-	deeds, err := explainer.Draft(v.Context(), draft)
+	effects, err := explainer.Draft(v.Context(), draft)
 	if err != nil {
 		return nil, author, draftError(err)
 	}
-	return deeds, author, explainer.AllMet()
+	return effects, author, explainer.AllMet()
 }
 
-// draftError puts the field "draft" before an error that names no field. Errors of nodes name a
-// field themselves.
+// draftError prefixes err with the field name "draft", unless err already starts with a field name.
 func draftError(err error) error {
-	if first, _, _ := strings.Cut(err.Error(), " "); strings.HasSuffix(first, ":") {
+	if firstWord, _, _ := strings.Cut(err.Error(), " "); strings.HasSuffix(firstWord, ":") {
 		return err
 	}
 	return fmt.Errorf("draft: it %w", err)
 }
 
 func (c *Console) findDraft(v *visit) (*client.CommandDraft, error) {
-	list, err := c.node.Drafts(v.Context())
+	drafts, err := c.node.Drafts(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(list, func(d client.KeptDraft) bool { return d.ID == v.PathValue("id") })
+	index := slices.IndexFunc(drafts, func(d client.KeptDraft) bool { return d.ID == v.PathValue("id") })
 	switch {
 	case index < 0:
 		return nil, errors.New(v.translate("draft: the node does not have it any more; it was sent or removed, or it has expired"))
-	case list[index].Err != nil:
-		return nil, fmt.Errorf("draft: it %w", list[index].Err)
+	case drafts[index].Err != nil:
+		return nil, fmt.Errorf("draft: it %w", drafts[index].Err)
 	}
-	return list[index].Draft, nil
+	return drafts[index].Draft, nil
 }
 
-// hashCommands returns a hash of all commands that the person signs with a draft.
+// hashCommands returns a hash of all commands in a draft.
 func hashCommands(d *client.CommandDraft) string {
 	hash := sha256.New()
 	_, signed := d.Commands()
@@ -324,7 +323,7 @@ func (c *Console) handleDraft(v *visit) error {
 	}
 	size, err := c.signDraft(v, draft, subject, action)
 	switch {
-	case err != nil && size > 0: // it was sent, so the node can have removed it
+	case err != nil && size > 0: // already sent, so the draft's page may be gone
 		return c.showDrafts(v, err)
 	case err != nil:
 		return c.showDraft(v, err, subject)
@@ -334,8 +333,8 @@ func (c *Console) handleDraft(v *visit) error {
 	return v.redirect("drafts/" + draft.ID().String())
 }
 
-// signDraft signs a draft, sends it, or does both. It returns the ledger size after sending, or
-// zero if it has not sent the draft.
+// signDraft signs a draft, sends it, or both, depending on action. It returns the ledger size after
+// sending, or zero if nothing was sent.
 func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
 	if _, _, err := c.explainDraft(v, draft, subject, nil); err != nil {
 		return 0, err
@@ -381,9 +380,9 @@ func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjec
 	return size, nil
 }
 
-// uploadDraft stores an uploaded draft on the node, where people can read and sign it.
+// uploadDraft stores an uploaded draft on the node, where others can read and sign it.
 func (c *Console) uploadDraft(v *visit) error {
-	text, _, err := v.upload("file", maxForm)
+	text, _, err := v.readFormFile("file", maxFormBytes)
 	if err == nil && len(text) == 0 {
 		err = errors.New(v.translate("file: is missing; choose the draft that you were given"))
 	}

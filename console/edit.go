@@ -18,29 +18,29 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// editView is a rule set that a person edits, with its problems.
+// editView is the rule set editor, including any problems found in the text.
 type editView struct {
 	Source         string
-	Checked        bool     // the text was checked
+	Checked        bool     // the text has been compiled
 	Merged         []string // ids of rules that were merged into the active set
-	Problems       []faultView
-	Warnings       []faultView
+	Problems       []ruleProblem
+	Warnings       []ruleProblem
 	Diff           *diffView // difference from the active set; nil if no set is active
 	Rules          int
 	CanChangeRules bool
-	Days           field // field to choose the days of payments for a trial
-	Fault          *fault
+	Days           field // how many days of past payments a trial replays
+	Fault          *errorView
 }
 
-// faultView is a problem in a rule set, with its place.
-type faultView struct {
+// ruleProblem is a problem in a rule set and its position.
+type ruleProblem struct {
 	Line, Column int // the column is 0 if it is unknown
 	Rule, Text   string
-	Code         string // text of the line
+	Code         string // the source line
 }
 
-// trialDays are the choices for how many days of past payments a trial uses. A trial calculates the
-// answers that a rule set would have given to these payments.
+// trialDays lists the periods that a trial can cover. A trial replays past payments against a rule
+// set to see what it would have answered.
 var trialDays = []string{"1", "7", "30"}
 
 func (c *Console) newEdit(source []byte) *editView {
@@ -54,7 +54,7 @@ func (c *Console) editPage(v *visit) error {
 	}
 	version := sets.Active
 	if text := v.URL.Query().Get("version"); text != "" {
-		if version, err = v.versionOf("version", text, sets); err != nil {
+		if version, err = v.parseVersion("version", text, sets); err != nil {
 			return err
 		}
 	}
@@ -64,13 +64,13 @@ func (c *Console) editPage(v *visit) error {
 			return err
 		}
 	}
-	return v.show(http.StatusOK, "edit.html", "Edit rules", address("rules/edit", v.URL.Query()), c.newEdit(source))
+	return v.show(http.StatusOK, "edit.html", "Edit rules", pageURL("rules/edit", v.URL.Query()), c.newEdit(source))
 }
 
-// editRules checks the text of a rule set, and then tries or publishes it. If the text has errors,
-// the person gets it back.
+// editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
+// shows the editor again.
 func (c *Console) editRules(v *visit) error {
-	source, _, err := v.upload("file", risk.MaxRuleSetBytes)
+	source, _, err := v.readFormFile("file", risk.MaxRuleSetBytes)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (c *Console) editRules(v *visit) error {
 		source = []byte(v.PostForm.Get("source"))
 	}
 	source = bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
-	page, program, err := c.checkSource(v, source)
+	page, program, err := c.compileSource(v, source)
 	if err != nil {
 		return err
 	}
@@ -91,20 +91,20 @@ func (c *Console) editRules(v *visit) error {
 	}
 	version, err := c.publishSource(v, []byte(page.Source))
 	if err != nil {
-		page.Fault = v.faultOf(err)
+		page.Fault = v.explainError(err)
 		return c.rememberEdit(v, page)
 	}
 	return v.redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
 }
 
-// rememberEdit remembers an edited text, so that the person can load its page again.
+// rememberEdit stores the editor's state and redirects to it, so that the page can be reloaded.
 func (c *Console) rememberEdit(v *visit, page *editView) error {
 	number := c.tasks.start(func(context.Context, *task) (any, error) { return page, nil })
 	return v.redirect("rules/edit/" + strconv.Itoa(number))
 }
 
 func (c *Console) editedPage(v *visit) error {
-	page, err := resultOf[*editView](c, v, "number", "Edit rules")
+	page, err := taskResult[*editView](c, v, "number", "Edit rules")
 	if page == nil || err != nil {
 		return err
 	}
@@ -115,9 +115,9 @@ func (c *Console) editedPage(v *visit) error {
 	return v.show(status, "edit.html", "Edit rules", "", page)
 }
 
-// checkSource compiles the text of a rule set, and compares it with the active set. If the text has
-// only rules, they are merged into the active set. It returns no program if the text has errors.
-func (c *Console) checkSource(v *visit, source []byte) (*editView, *rules.Program, error) {
+// compileSource compiles a rule set and compares it with the active set. A text that contains only
+// individual rules is first merged into the active set. The program is nil if the text has errors.
+func (c *Console) compileSource(v *visit, source []byte) (*editView, *rules.Program, error) {
 	page := c.newEdit(source)
 	page.Checked = true
 	sets, err := c.node.RuleSets(v.Context())
@@ -127,7 +127,7 @@ func (c *Console) checkSource(v *visit, source []byte) (*editView, *rules.Progra
 	var activeSource []byte
 	var activeSet *rules.Set
 	if sets.Active != 0 {
-		if activeSource, activeSet, err = c.readSet(v, sets.Active); err != nil {
+		if activeSource, activeSet, err = c.readRuleSet(v, sets.Active); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -145,36 +145,36 @@ func (c *Console) checkSource(v *visit, source []byte) (*editView, *rules.Progra
 	}
 	page.Rules = len(program.Rules())
 	for _, w := range program.Warnings() {
-		page.Warnings = append(page.Warnings, page.problem(w.Line, 0, w.Rule, w.Text))
+		page.Warnings = append(page.Warnings, page.newProblem(w.Line, 0, w.Rule, w.Text))
 	}
 	editedSet, err := rules.Parse(source)
 	if err == nil && activeSet != nil {
-		page.Diff = v.diffOf(activeSet, editedSet)
+		page.Diff = v.diffRuleSets(activeSet, editedSet)
 	}
 	return page, program, err
 }
 
-// addProblems adds the problems of the text to the page. It returns every other error.
+// addProblems adds the rule problems in err to the page. Any other kind of error is returned.
 func (p *editView) addProblems(v *visit, err error) error {
 	problems, ok := errors.AsType[rules.Problems](err)
 	if !ok {
 		return err
 	}
-	for _, one := range problems {
-		p.Problems = append(p.Problems, p.problem(one.Line, one.Column, one.Rule, one.Text))
+	for _, problem := range problems {
+		p.Problems = append(p.Problems, p.newProblem(problem.Line, problem.Column, problem.Rule, problem.Text))
 	}
 	return nil
 }
 
-func (p *editView) problem(line, column int, rule, text string) faultView {
-	view := faultView{Line: line, Column: column, Rule: rule, Text: text}
+func (p *editView) newProblem(line, column int, rule, text string) ruleProblem {
+	view := ruleProblem{Line: line, Column: column, Rule: rule, Text: text}
 	if lines := strings.Split(p.Source, "\n"); line > 0 && line <= len(lines) {
 		view.Code = lines[line-1]
 	}
 	return view
 }
 
-// publishSource publishes a rule set. The set is not active yet.
+// publishSource publishes a rule set without activating it.
 func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
 	author, err := v.author()
 	if err != nil {
@@ -184,23 +184,23 @@ func (c *Console) publishSource(v *visit, source []byte) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	if tried, ok := c.trials.Load(sha256.Sum256(source)); ok { // publishing can mask comments, which changes the hash
+	if summary, ok := c.trials.Load(sha256.Sum256(source)); ok { // publishing can mask comments, which changes the hash
 		published, err := c.node.RuleSource(v.Context(), version)
 		if err != nil {
 			return version, err
 		}
-		c.rememberTrial(published, tried.(string))
+		c.rememberTrial(published, summary.(string))
 	}
 	return version, nil
 }
 
-// rememberTrial remembers the result of a trial for the second person, who signs the rule set.
+// rememberTrial saves a trial's summary, so that it can be shown to the rule set's second signer.
 func (c *Console) rememberTrial(source []byte, text string) {
 	c.trials.Store(sha256.Sum256(source), text)
 }
 
-// trialOf returns the result of the last trial of a rule set in this console, or nil.
-func (c *Console) trialOf(source []byte) *client.DraftTrial {
+// lastTrial returns the summary of this console's last trial of a rule set, or nil.
+func (c *Console) lastTrial(source []byte) *client.DraftTrial {
 	text, ok := c.trials.Load(sha256.Sum256(source))
 	if !ok {
 		return nil
@@ -208,13 +208,13 @@ func (c *Console) trialOf(source []byte) *client.DraftTrial {
 	return &client.DraftTrial{Set: fmt.Sprintf("%x", sha256.Sum256(source)), Text: text.(string)}
 }
 
-// progressDelay is the time for which a page waits for a task before it shows the progress.
+// progressDelay is how long a page waits for a task before showing its progress instead.
 const progressDelay = 400 * time.Millisecond
 
-// resultOf returns the result of a task. If the task is not over yet, it shows the progress, and
-// returns the zero value without an error.
-func resultOf[T any](c *Console, v *visit, name, title string) (result T, err error) {
-	number, err := strconv.Atoi(v.PathValue(name))
+// taskResult returns the result of the task whose number is in the path variable pathVar. If the task
+// is still running, it renders a progress page and returns the zero value and a nil error.
+func taskResult[T any](c *Console, v *visit, pathVar, title string) (result T, err error) {
+	number, err := strconv.Atoi(v.PathValue(pathVar))
 	if err != nil {
 		return result, errNoPage
 	}
@@ -223,7 +223,7 @@ func resultOf[T any](c *Console, v *visit, name, title string) (result T, err er
 		return result, errors.New(v.translate("path: this console no longer has this result; start again"))
 	}
 	select {
-	case <-t.ended:
+	case <-t.done:
 	case <-time.After(progressDelay):
 		return result, v.showProgress(title, t)
 	}
@@ -237,7 +237,7 @@ func resultOf[T any](c *Console, v *visit, name, title string) (result T, err er
 	return result, nil
 }
 
-// summaryOf returns the result of a trial on one line, because a draft needs it in this form.
-func (l locale) summaryOf(t explain.Text) string {
+// formatOneLine formats a trial's result as a single line, as drafts require.
+func (l locale) formatOneLine(t explain.Text) string {
 	return strings.Join(strings.Fields(l.format(t)), " ")
 }

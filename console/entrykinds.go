@@ -10,30 +10,29 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// entryKind has the texts and times with which the start page shows one kind of inbox entries, such
-// as hold_asked.
+// entryKind describes how the start page presents one kind of inbox entry, such as "hold_asked".
 type entryKind struct {
-	name       string
-	topic      *entryTopic
-	single     phrase        // text for a single entry
-	several    phrase        // text for several entries, with their number as %d
-	button     phrase        // text of the button
-	lookWithin time.Duration // time in which to look at an entry without a deadline
-	hasOwnRows bool          // the first entries have rows of their own
-	isUrgent   bool          // money can still be held back
+	name            string
+	topic           *entryTopic
+	single          phrase        // text for a single entry
+	several         phrase        // text for several entries; %d is their count
+	button          phrase        // text of the button
+	defaultDeadline time.Duration // default deadline for entries that have none
+	hasOwnRows      bool          // list the first few entries individually
+	isUrgent        bool          // money can still be held back
 }
 
 // phrase is a text in English and Chinese.
 type phrase [2]string
 
-// plural matches a number with an English plural, so that withCount can write the singular for 1.
-// pluralIes matches a plural that ends in -ies.
+// These patterns match a count followed by an English plural, so that withCount can substitute the
+// singular.
 var (
 	plural    = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)s\b`)
 	pluralIes = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)ies\b`)
 )
 
-// withCount returns the text in the language of the page, with the number in the place of %d.
+// withCount returns p in the page's language, with n substituted for %d.
 func (l locale) withCount(p phrase, n int) string {
 	english := p[0]
 	if n == 1 {
@@ -42,8 +41,8 @@ func (l locale) withCount(p phrase, n int) string {
 	return strings.ReplaceAll(l.either(english, p[1]), "%d", explain.Many(n))
 }
 
-// entryTopic is a topic of inbox entries. It has a name in addresses, a badge before each entry,
-// and a note for all its entries.
+// entryTopic groups related kinds of inbox entries. name is used in URLs, badge is shown before
+// each entry, and note is a hint common to the entries.
 type entryTopic struct {
 	name        string
 	badge, note phrase
@@ -119,22 +118,21 @@ var entryKinds = []entryKind{
 	{"rules_changed", ruleTopic, phrase{"The rules have changed", "规则已变更"}, phrase{"The rules have changed %d times", "规则已变更 %d 次"}, lookButton, within7Days, false, false},
 }
 
-// entryKindOf returns the kind of an inbox entry. Entries that only newer nodes know have a general
-// kind.
-func entryKindOf(what string) *entryKind {
-	if i := slices.IndexFunc(entryKinds, func(k entryKind) bool { return k.name == what }); i >= 0 {
+// lookupEntryKind looks up an entry kind by name. It returns a generic kind for unknown names, which
+// newer nodes may send.
+func lookupEntryKind(kindName string) *entryKind {
+	if i := slices.IndexFunc(entryKinds, func(k entryKind) bool { return k.name == kindName }); i >= 0 {
 		return &entryKinds[i]
 	}
-	name := phrase{strings.ReplaceAll(what, "_", " "), what}
-	return &entryKind{what, otherTopic, name, name, lookButton, within7Days, false, false}
+	name := phrase{strings.ReplaceAll(kindName, "_", " "), kindName}
+	return &entryKind{kindName, otherTopic, name, name, lookButton, within7Days, false, false}
 }
 
-// describeEntry returns a sentence about an inbox entry, with the number of payments or other
-// items.
+// describeEntry returns a one-sentence description of an inbox entry.
 func (l locale) describeEntry(e *apiv1.InboxEntry) string {
 	n := max(1, int(e.Count))
 	if e.What == "payments_passed" || e.What == "payments_can_go_on" {
 		n = int(e.Payments)
 	}
-	return l.withCount(entryKindOf(e.What).single, n)
+	return l.withCount(lookupEntryKind(e.What).single, n)
 }

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// escapeControls replaces characters that change how a line is read with escapes as in JSON, such
-// as \u202e. Other institutions have written much of the text on a page. escapeControls gets the
-// whole page, so no template can forget to escape.
+// escapeControls replaces characters that could disguise text with JSON-style escapes such as
+// \u202e. Much of a page's text comes from other institutions. The function is applied to the whole
+// rendered page, so that no template can forget it.
 func escapeControls(page []byte) []byte {
 	if bytes.IndexFunc(page, isControl) < 0 {
 		return page
@@ -26,8 +26,8 @@ func escapeControls(page []byte) []byte {
 	return out
 }
 
-// isControl reports whether a character changes how a line is read: a control character, an end of
-// line other than \n, or a mark that changes the direction of text.
+// isControl reports whether r is a control character other than \t and newline, a Unicode line or
+// paragraph separator, or a bidirectional text control.
 func isControl(r rune) bool {
 	return r < ' ' && r != '\n' && r != '\t' || 0x7f <= r && r < 0xa0 || r == 0x061c || r == 0x200e || r == 0x200f ||
 		0x2028 <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069

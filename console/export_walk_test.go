@@ -9,11 +9,11 @@ import (
 // MenuPatterns returns the patterns of the pages to which the role's menu leads. Pages that belong
 // to no menu count for every role.
 func (c *Console) MenuPatterns() (patterns []string) {
-	for _, desk := range c.desks() {
+	for _, desk := range c.pageGroups() {
 		for pattern := range desk {
 			path, isPage := strings.CutPrefix(pattern, "GET /")
 			_, tab := c.findMenuEntry(path)
-			isInNoMenu := !slices.ContainsFunc(sections, func(s section) bool { return s.Path == firstPart(path) })
+			isInNoMenu := !slices.ContainsFunc(sections, func(s section) bool { return s.Path == firstSegment(path) })
 			if isPage && !strings.HasSuffix(path, ".csv") && !strings.HasSuffix(path, ".xlsx") && (tab != "" || isInNoMenu) {
 				patterns = append(patterns, path)
 			}
@@ -26,7 +26,7 @@ func (c *Console) MenuPatterns() (patterns []string) {
 // StartEndedTask starts a task that is over at once with this result, and returns its number.
 func (c *Console) StartEndedTask(result any) (number int) {
 	number = c.tasks.start(func(context.Context, *task) (any, error) { return result, nil })
-	<-c.tasks.get(number).ended
+	<-c.tasks.get(number).done
 	return number
 }
 

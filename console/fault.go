@@ -13,20 +13,20 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// fault is an error as pages show it. The hint explains the error; it is empty if there is none.
-type fault struct{ Text, Hint string }
+// errorView is an error prepared for display. Hint is an optional explanation.
+type errorView struct{ Text, Hint string }
 
-// pageError is an error of the console itself. Chinese pages show it in Chinese only.
+// pageError is an error raised by the console itself. Chinese pages show only its Chinese text.
 type pageError struct{ error }
 
 func (e pageError) Unwrap() error { return e.error }
 
-// newPageError makes a pageError from a text in both languages.
+// newPageError returns a pageError with a text in each language.
 func newPageError(chinese, english string, args ...any) error {
 	return pageError{bilingual.Errorf(chinese, english, args...)}
 }
 
-// isPageError reports whether an error is a pageError, or joins only such errors.
+// isPageError reports whether err is a pageError or a join of pageErrors only.
 func isPageError(err error) bool {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !isPageError(err) })
@@ -35,98 +35,99 @@ func isPageError(err error) bool {
 	return ok
 }
 
-// faultOf explains an error. On Chinese pages, an error of the console is in Chinese only. An error
-// of a node or of package client stays in English, so that a person can quote it, and its hint
-// explains it in Chinese.
-func (l locale) faultOf(err error) *fault {
-	f := l.callFault(err)
-	if f == nil || !l.chinese {
-		return f
+// explainError prepares err for display, and returns nil if err is nil. On Chinese pages, a pageError is
+// shown in Chinese. Errors from a node or from package client stay in English so that the user can
+// quote them, and get a Chinese hint.
+func (l locale) explainError(err error) *errorView {
+	view := l.explainCallError(err)
+	if view == nil || !l.chinese {
+		return view
 	}
 	if isPageError(err) {
-		return &fault{Text: l.replaceFlags(bilingual.Chinese(err))}
+		return &errorView{Text: l.replaceFlags(bilingual.Chinese(err))}
 	}
 	if text := cmp.Or(bilingual.Chinese(err), translatePartnerFault(err.Error())); text != "" {
-		f.Hint = l.replaceFlags(text)
-		return f
+		view.Hint = l.replaceFlags(text)
+		return view
 	}
-	if call, ok := errors.AsType[*client.CallError](err); f.Hint == "" || ok && call.Status.Code().String() == "InvalidArgument" {
-		if cure := l.explainFieldErrors(err.Error()); cure != "" && cure != f.Text {
-			f.Hint = cure
+	if call, ok := errors.AsType[*client.CallError](err); view.Hint == "" || ok && call.Status.Code().String() == "InvalidArgument" {
+		if hint := l.explainFieldErrors(err.Error()); hint != "" && hint != view.Text {
+			view.Hint = hint
 		}
 	}
-	return f
+	return view
 }
 
-// callFault explains an error like faultOf, but does not explain errors in the fields of a form.
-func (l locale) callFault(err error) *fault {
+// explainCallError is like explainError, but adds no hints for invalid form fields.
+func (l locale) explainCallError(err error) *errorView {
 	if err == nil {
 		return nil
 	}
-	f := &fault{Text: err.Error()}
+	view := &errorView{Text: err.Error()}
 	if !l.chinese {
-		f.Text = l.replaceFlags(f.Text)
-		return f
+		view.Text = l.replaceFlags(view.Text)
+		return view
 	}
-	if chineseText := chineseTexts[f.Text]; chineseText != "" {
-		return &fault{Text: chineseText}
+	if chineseText := chineseTexts[view.Text]; chineseText != "" {
+		return &errorView{Text: chineseText}
 	}
 	if call, ok := errors.AsType[*client.CallError](err); ok {
-		f.Hint = l.replaceFlags(client.CallInChinese(call))
+		view.Hint = l.replaceFlags(client.CallInChinese(call))
 	}
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
-		f.Hint = client.RefusalInChinese(refused.Receipt.Result)
+		view.Hint = client.RefusalInChinese(refused.Receipt.Result)
 	}
-	f.Text = l.replaceFlags(f.Text)
-	return f
+	view.Text = l.replaceFlags(view.Text)
+	return view
 }
 
-// explainFieldErrors explains in Chinese the errors in the fields of a form. It leaves out errors
-// that have no translation.
+// explainFieldErrors translates field errors, one per line of text, into Chinese. Lines without a
+// translation are dropped.
 func (l locale) explainFieldErrors(text string) string {
-	var cures []string
+	var hints []string
 	for line := range strings.SplitSeq(text, "\n") {
-		cure := chineseTexts[line]
-		if cure == "" {
-			cure = l.replaceFieldName(line, client.RejectInChinese(line))
+		hint := chineseTexts[line]
+		if hint == "" {
+			hint = l.replaceFieldName(line, client.RejectInChinese(line))
 		}
-		if cure != "" {
-			cures = append(cures, cure)
+		if hint != "" {
+			hints = append(hints, hint)
 		}
 	}
-	return strings.Join(cures, "；")
+	return strings.Join(hints, "；")
 }
 
-// labels maps the names of fields to their labels in forms.
-var labels = sync.OnceValue(func() map[string]string {
-	usual, others := locale{}.reportForm(time.Time{})
-	all := map[string]string{}
-	for _, f := range slices.Concat(paymentForm(), usual, others) {
-		all[f.Name] = f.Label
+// formLabels maps form field names to their labels.
+var formLabels = sync.OnceValue(func() map[string]string {
+	mainFields, otherFields := locale{}.reportForm(time.Time{})
+	labelByName := map[string]string{}
+	for _, f := range slices.Concat(paymentForm(), mainFields, otherFields) {
+		labelByName[f.Name] = f.Label
 	}
-	return all
+	return labelByName
 })
 
-// replaceFieldName replaces the name of the field in the explanation of an error with the label in
-// the form.
-func (l locale) replaceFieldName(reason, cure string) string {
+// replaceFieldName replaces the field name at the start of hint with the field's label. reason is
+// the original English error.
+func (l locale) replaceFieldName(reason, hint string) string {
 	field, _, _ := strings.Cut(reason, ": ")
-	rest, unnamed := strings.CutPrefix(cure, field+"：")
-	if label := labels()[field[strings.LastIndexByte(field, '.')+1:]]; unnamed && label != "" {
+	rest, hasFieldPrefix := strings.CutPrefix(hint, field+"：")
+	if label := formLabels()[field[strings.LastIndexByte(field, '.')+1:]]; hasFieldPrefix && label != "" {
 		return l.translate(label) + "：" + rest
 	}
-	return cure
+	return hint
 }
 
-// rejectReason explains why a record was rejected, in the person's language if possible.
-func (l locale) rejectReason(one *client.Reject) string {
-	if l.chinese && one.InChinese != "" {
-		return l.replaceFlags(one.InChinese)
+// rejectReason explains why a record was rejected, in the user's language if possible.
+func (l locale) rejectReason(reject *client.Reject) string {
+	if l.chinese && reject.InChinese != "" {
+		return l.replaceFlags(reject.InChinese)
 	}
-	return l.replaceFlags(one.Reason)
+	return l.replaceFlags(reject.Reason)
 }
 
-// replaceFlags replaces the flags of the command line in a text with labels of the form.
+// replaceFlags rewrites advice meant for the command line, replacing flags with the labels of the
+// matching form fields.
 func (l locale) replaceFlags(text string) string {
 	if !strings.Contains(text, "--") {
 		return text
@@ -138,18 +139,17 @@ func (l locale) replaceFlags(text string) string {
 		", or ask another with --endpoint", "", "或用 --endpoint 指定其他节点", "或联系本机构的技术人员", "请使用 --exact", "请在表单中注明", "请使用 --format ipsum", "请在“文件格式”中选择 IPsum", "请更换配置文件（--profile）", "请换用有权限的配置文件打开控制台",
 		"use risknet attest add --file", "send it under "+quoted("Inspections of merchants"), "--sheet NAME", quoted("Sheet of the workbook"), "--sheet", quoted("Sheet of the workbook")).Replace(text)
 	if l.chinese {
-		text = chineseColumn.ReplaceAllString(text, "在"+quoted("Columns")+"中填写 $1")
-		return anyChineseColumn.ReplaceAllString(text, "在"+quoted("Columns")+"中")
+		text = chineseColumnAdvice.ReplaceAllString(text, "在"+quoted("Columns")+"中填写 $1")
+		return chineseAnyColumnAdvice.ReplaceAllString(text, "在"+quoted("Columns")+"中")
 	}
-	return oneColumn.ReplaceAllString(text, "${1}${2} under "+quoted("Columns"))
+	return englishColumnAdvice.ReplaceAllString(text, "${1}${2} under "+quoted("Columns"))
 }
 
-// chineseColumn finds Chinese advice to name a certain column with --column, and anyChineseColumn
-// advice without a certain column.
+// These patterns match Chinese advice to use --column, with and without a specific column name.
 var (
-	chineseColumn    = regexp.MustCompile(` ?(?:使?用 )?--column '([^']+)'(?: 指[定明])?`)
-	anyChineseColumn = regexp.MustCompile(`使?用 --column (?:列名=\S+ ?)?`)
+	chineseColumnAdvice    = regexp.MustCompile(` ?(?:使?用 )?--column '([^']+)'(?: 指[定明])?`)
+	chineseAnyColumnAdvice = regexp.MustCompile(`使?用 --column (?:列名=\S+ ?)?`)
 )
 
-// oneColumn finds English advice to name a column with --column.
-var oneColumn = regexp.MustCompile(`--column (?:'([^']+)'|([^ ,;]+))`)
+// englishColumnAdvice matches English advice to use --column.
+var englishColumnAdvice = regexp.MustCompile(`--column (?:'([^']+)'|([^ ,;]+))`)

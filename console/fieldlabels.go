@@ -10,50 +10,49 @@ import (
 	"sync"
 )
 
-// fieldLabels remembers the labels of all form fields that the person has seen, by language and
-// name. They are remembered because an error about a field can be shown on another page than its
-// form.
+// fieldLabels records the label of every form field rendered so far, by language and field name. An
+// error about a field may appear on a page without the form, and still needs the label.
 type fieldLabels struct {
-	mu   sync.Mutex
-	seen map[fieldName]string
+	mu    sync.Mutex
+	byKey map[labelKey]string
 }
 
-type fieldName struct {
+type labelKey struct {
 	locale
 	name string
 }
 
 var (
-	// labelled matches form fields with their labels. Fields without a visible label have an
+	// labelPatterns captures a field's name and its label, either from a label element or from
 	// aria-label.
-	labelled = []*regexp.Regexp{regexp.MustCompile(`<label (?:class="vh" )?for="([\w-]+)">([^<]+)</label>`), regexp.MustCompile(`<select name="([\w-]+)" aria-label="([^"]+)"`),
+	labelPatterns = []*regexp.Regexp{regexp.MustCompile(`<label (?:class="vh" )?for="([\w-]+)">([^<]+)</label>`), regexp.MustCompile(`<select name="([\w-]+)" aria-label="([^"]+)"`),
 		regexp.MustCompile(`<input name="([\w-]+)"(?: value="[^"]*")? aria-label="([^"]+)"`)}
-	// fieldFault matches the beginning of an error about a field: the name of the field in the API,
-	// and a colon.
-	fieldFault = regexp.MustCompile(`(?m)(^|<p>|；)([a-z][a-z0-9_.]*)(: |：)((?:is|are|must|has|have|needs) )?`)
-	// formNames maps names of fields in errors to the names of their inputs, where the two differ.
-	formNames = map[string]string{"amount": "amount_decimal", "order": "orders"}
+	// fieldErrorPrefix matches the "name: " prefix of an error about a field.
+	fieldErrorPrefix = regexp.MustCompile(`(?m)(^|<p>|；)([a-z][a-z0-9_.]*)(: |：)((?:is|are|must|has|have|needs) )?`)
+	// inputNames maps the field names used in errors to the names of the HTML inputs, where they
+	// differ.
+	inputNames = map[string]string{"amount": "amount_decimal", "order": "orders"}
 )
 
-const faultBegins, faultEnds = `role="alert"><p>`, `</div>`
+const errorStartTag, errorEndTag = `role="alert"><p>`, `</div>`
 
-// add remembers the labels of a page, and returns them.
+// add records and returns the labels found in a rendered page.
 func (f *fieldLabels) add(l locale, page []byte) map[string]string {
 	labelsOnPage := map[string]string{}
-	for _, fields := range labelled {
-		for _, found := range fields.FindAllSubmatch(page, -1) {
-			if name := string(found[1]); labelsOnPage[name] == "" {
-				labelsOnPage[name] = shortLabel(string(found[2]))
+	for _, pattern := range labelPatterns {
+		for _, match := range pattern.FindAllSubmatch(page, -1) {
+			if name := string(match[1]); labelsOnPage[name] == "" {
+				labelsOnPage[name] = shortLabel(string(match[2]))
 			}
 		}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.seen == nil {
-		f.seen = map[fieldName]string{}
+	if f.byKey == nil {
+		f.byKey = map[labelKey]string{}
 	}
 	for name, label := range labelsOnPage {
-		f.seen[fieldName{l, name}] = label
+		f.byKey[labelKey{l, name}] = label
 	}
 	return labelsOnPage
 }
@@ -61,43 +60,44 @@ func (f *fieldLabels) add(l locale, page []byte) map[string]string {
 func (f *fieldLabels) find(l locale, name string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.seen[fieldName{l, name}]
+	return f.byKey[labelKey{l, name}]
 }
 
-// shortLabel removes explanations from the label of a field.
+// shortLabel strips any trailing explanation and a leading "Or" from a label.
 func shortLabel(label string) string {
 	label, _, _ = strings.Cut(html.UnescapeString(label), "; ")
 	label, _, _ = strings.Cut(label, ": ")
 	label, _, _ = strings.Cut(strings.ReplaceAll(label, "：", "；"), "；")
-	if rest, other := strings.CutPrefix(label, "Or "); other {
+	if rest, hasPrefix := strings.CutPrefix(label, "Or "); hasPrefix {
 		label = capitalize(rest)
 	}
 	return template.HTMLEscapeString(strings.TrimPrefix(label, "或"))
 }
 
-// nameFields replaces the names of fields in the errors of a page with their labels.
-func (v *visit) nameFields(page []byte) []byte {
+// replaceFieldNames rewrites the error messages in a rendered page, replacing API field names with the
+// labels that the user sees.
+func (v *visit) replaceFieldNames(page []byte) []byte {
 	labels := &v.console.labels
 	labelsOnPage := labels.add(v.locale, page)
 	labelOf := func(name string) string {
 		name = name[strings.LastIndexByte(name, '.')+1:]
-		nameWithAct := v.PostForm.Get("act") + "-" + name // pages with several forms have such names; see holdForm
-		return cmp.Or(labelsOnPage[nameWithAct], labelsOnPage[name], labelsOnPage[formNames[name]], labels.find(v.locale, nameWithAct), labels.find(v.locale, name), labels.find(v.locale, formNames[name]))
+		prefixedName := v.PostForm.Get("act") + "-" + name // pages with several forms prefix their field names
+		return cmp.Or(labelsOnPage[prefixedName], labelsOnPage[name], labelsOnPage[inputNames[name]], labels.find(v.locale, prefixedName), labels.find(v.locale, name), labels.find(v.locale, inputNames[name]))
 	}
 	var out []byte
 	for {
-		before, rest, found := bytes.Cut(page, []byte(faultBegins))
-		fault, after, ends := bytes.Cut(rest, []byte(faultEnds))
-		if !found || !ends {
+		before, rest, hasStart := bytes.Cut(page, []byte(errorStartTag))
+		message, after, hasEnd := bytes.Cut(rest, []byte(errorEndTag))
+		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := v.chinese && bytes.Contains(fault, []byte("</p><p>")) // it follows the Chinese sentence
-		out = append(append(out, before...), faultBegins...)
-		out = append(out, fieldFault.ReplaceAllFunc(fault, func(begin []byte) []byte {
-			parts := fieldFault.FindSubmatch(begin)
+		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // as a second paragraph, left as is
+		out = append(append(out, before...), errorStartTag...)
+		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
+			parts := fieldErrorPrefix.FindSubmatch(prefix)
 			label := labelOf(string(parts[2]))
 			if label == "" || hasEnglishSentence && string(parts[3]) == ": " {
-				return begin
+				return prefix
 			}
 			if string(parts[3]) == "：" {
 				return []byte(string(parts[1]) + label + "：")
@@ -107,6 +107,6 @@ func (v *visit) nameFields(page []byte) []byte {
 			}
 			return []byte(string(parts[1]) + "“" + label + "”: ")
 		})...)
-		out, page = append(out, faultEnds...), after
+		out, page = append(out, errorEndTag...), after
 	}
 }

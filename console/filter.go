@@ -14,19 +14,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// filterForm returns the fields of a search for decisions. Their values become parameters of the
-// address. The identifier of a subject is not among the fields, because an address must have only
-// its tokens (keyed hashes).
+// filterForm returns the fields of the decision search. Their values end up in the URL, so there is
+// no field for a subject's identifier: URLs may contain only its keyed hashes, called tokens.
 func filterForm() []field {
-	stricter := make([]string, 0, risk.Deny)
+	adviceNames := make([]string, 0, risk.Deny)
 	for a := risk.Observe; a.Valid(); a++ {
-		stricter = append(stricter, a.String())
+		adviceNames = append(adviceNames, a.String())
 	}
 	return []field{
 		{Name: "transaction", Label: "Transaction id"},
 		{Name: "from", Label: "From", Type: "datetime-local"},
 		{Name: "to", Label: "Until", Type: "datetime-local"},
-		{Name: "advice", Label: "This advice or a stricter one", Words: stricter},
+		{Name: "advice", Label: "This advice or a stricter one", Words: adviceNames},
 		{Name: "outcome", Label: "Outcome", Words: append([]string{"none"}, client.PaymentResults...)},
 		{Name: "phase", Label: "Phase", Words: phases},
 		{Name: "rule", Label: "Rule among the reasons"},
@@ -34,16 +33,16 @@ func filterForm() []field {
 	}
 }
 
-// inputTime is the format in which browsers send a date and time. It is in the time zone of this
-// machine.
-const inputTime = "2006-01-02T15:04"
+// inputTimeLayout is the layout of an HTML datetime-local input. Values are in the local time zone.
+const inputTimeLayout = "2006-01-02T15:04"
 
-// filterOf reads the parameters of a search, and returns the form with their values.
-func filterOf(query url.Values) (*apiv1.ListDecisionsRequest, []field, error) {
+// parseFilter parses a decision search. It returns the request and the form filled with the parsed
+// values.
+func parseFilter(query url.Values) (*apiv1.ListDecisionsRequest, []field, error) {
 	request := &apiv1.ListDecisionsRequest{TransactionId: query.Get("transaction"), Advice: query.Get("advice"), Rule: query.Get("rule"),
 		Listing: query.Get("listing"), Phase: query.Get("phase"), Outcome: query.Get("outcome"), After: query.Get("after")}
 	form := filterForm()
-	var faults []error
+	var errs []error
 	for i := range form {
 		f := &form[i]
 		f.Value = query.Get(f.Name)
@@ -52,33 +51,33 @@ func filterOf(query url.Values) (*apiv1.ListDecisionsRequest, []field, error) {
 		}
 		millis, day, err := client.ParseLocalTime(f.Value)
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", f.Name, err))
+			errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
 			continue
 		}
-		at := time.UnixMilli(millis)
+		t := time.UnixMilli(millis)
 		if f.Name == "from" {
 			request.FromMs = millis
 		} else {
-			if day != "" { // a day counts until its end
-				at = at.AddDate(0, 0, 1)
+			if day != "" { // a date without a time includes the whole day
+				t = t.AddDate(0, 0, 1)
 			}
-			request.ToMs = at.UnixMilli()
+			request.ToMs = t.UnixMilli()
 		}
-		f.Value = at.Format(inputTime)
+		f.Value = t.Format(inputTimeLayout)
 	}
 	if request.FromMs != 0 && request.ToMs != 0 && request.ToMs <= request.FromMs {
-		faults = append(faults, newPageError("结束时间应晚于开始时间，请对调", "to: is not after the beginning; exchange them"))
+		errs = append(errs, newPageError("结束时间应晚于开始时间，请对调", "to: is not after the beginning; exchange them"))
 	}
 	var err error
 	if request.Subject, err = parseSubject(query.Get("subject")); err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
-	return request, form, errors.Join(faults...)
+	return request, form, errors.Join(errs...)
 }
 
-// subjectText writes a subject for an address, such as payee.account~3.00ff…, with a token for each
-// epoch.
-func subjectText(s *apiv1.Subject) string {
+// encodeSubject encodes a subject for use in a URL, such as "payee.account~3.00ff…". Each "~" is
+// followed by a key epoch and the token for that epoch.
+func encodeSubject(s *apiv1.Subject) string {
 	text := (&subjectRow{Role: s.Role, Kind: s.Kind}).fieldName()
 	for _, t := range s.Tokens {
 		text += "~" + strconv.FormatUint(uint64(t.Epoch), 10) + "." + hex.EncodeToString(t.Token)
@@ -88,7 +87,7 @@ func subjectText(s *apiv1.Subject) string {
 
 const tokenBytes = 16
 
-// parseSubject parses the result of [subjectText]. It returns nil for an empty text.
+// parseSubject parses the result of [encodeSubject]. It returns nil for an empty text.
 func parseSubject(text string) (*apiv1.Subject, error) {
 	if text == "" {
 		return nil, nil
@@ -107,8 +106,8 @@ func parseSubject(text string) (*apiv1.Subject, error) {
 	for part := range strings.SplitSeq(tokens, "~") {
 		epoch, digits, _ := strings.Cut(part, ".")
 		number, err := strconv.ParseUint(epoch, 10, 32)
-		token, fault := hex.DecodeString(digits)
-		if err != nil || fault != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxSubjects {
+		token, hexErr := hex.DecodeString(digits)
+		if err != nil || hexErr != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxSubjects {
 			return nil, errSubject
 		}
 		s.Tokens = append(s.Tokens, &apiv1.AskedToken{Epoch: uint32(number), Token: token})

@@ -11,8 +11,8 @@ func FuzzParseSubject(f *testing.F) {
 		if err != nil || s == nil {
 			return
 		}
-		parsedAgain, err := parseSubject(subjectText(s))
-		if err != nil || subjectText(parsedAgain) != subjectText(s) {
+		parsedAgain, err := parseSubject(encodeSubject(s))
+		if err != nil || encodeSubject(parsedAgain) != encodeSubject(s) {
 			t.Errorf("%q: %v (%v)", text, parsedAgain, err)
 		}
 	})

@@ -12,67 +12,67 @@ import (
 	"sync"
 )
 
-// guard admits only the browser that has opened a link to the console. Each link works once.
+// guard admits only the browser that opened one of the console's one-time links.
 //
-// A request needs a cookie and a secret path. The cookie alone is not enough: browsers send a
-// cookie to every port of an address, so another server on this machine could get it. Only this
-// process and the browser know the path. The Referrer-Policy keeps the browser from telling the
-// path to other servers.
+// A request needs both a cookie and a secret path prefix. The cookie alone is not enough: browsers
+// send cookies to every port of a host, so another server on this machine could steal it. Only this
+// process and the browser know the prefix, and the Referrer-Policy stops the browser from leaking
+// it.
 type guard struct {
-	address string // host:port
-	secret  string // secret first part of each path
-	cookie  http.Cookie
-	cross   *http.CrossOriginProtection // refuses forms that pages of other servers send
+	address     string // host:port
+	secret      string // secret first segment of every path
+	cookie      http.Cookie
+	crossOrigin *http.CrossOriginProtection // rejects cross-site form posts
 
-	mu    sync.Mutex
-	links map[string]string // pages of unused links, by the key of the link
-	used  map[string]string // pages of used links
+	mu          sync.Mutex
+	unusedLinks map[string]string // target page by key, for unused links
+	usedLinks   map[string]string // target page by key, for used links
 }
 
 func newGuard(address string) *guard {
-	g := &guard{address: address, secret: rand.Text(), cross: http.NewCrossOriginProtection(), links: map[string]string{}, used: map[string]string{}}
+	g := &guard{address: address, secret: rand.Text(), crossOrigin: http.NewCrossOriginProtection(), unusedLinks: map[string]string{}, usedLinks: map[string]string{}}
 	g.cookie = http.Cookie{Name: "risknet-" + rand.Text(), Value: rand.Text(), Path: "/" + g.secret + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode}
 	return g
 }
 
-// Link returns an address that works once and opens a page, such as "decisions?advice=deny". An
-// empty page is the first one.
+// Link returns a one-time URL that opens a page, such as "decisions?advice=deny". An empty page
+// opens the start page.
 func (c *Console) Link(page string) string {
 	key := rand.Text()
 	c.guard.mu.Lock()
 	defer c.guard.mu.Unlock()
-	c.guard.links[key] = page
+	c.guard.unusedLinks[key] = page
 	return "http://" + c.guard.address + "/" + c.guard.secret + "/open/" + key
 }
 
-// ParsePage parses the address of a page as a person copies it from the foot of the page.
+// ParsePage validates a relative page URL, as copied from a page's footer.
 func ParsePage(text string) (string, error) {
 	u, err := url.Parse(strings.TrimPrefix(text, "/"))
 	if err != nil || u.IsAbs() || u.Host != "" || strings.HasPrefix(u.Path, "/") {
 		return "", fmt.Errorf("path: %q is not a page; copy it from the foot of a page, such as decisions?advice=deny", text)
 	}
-	known := []string{"about"}
+	pageNames := []string{"about"}
 	for _, s := range sections {
-		if firstPart(s.Path) == s.Path {
-			known = append(known, s.Path)
+		if firstSegment(s.Path) == s.Path {
+			pageNames = append(pageNames, s.Path)
 		}
 	}
-	if name := firstPart(u.Path); name != "" && !slices.Contains(known, name) {
-		return "", fmt.Errorf("path: there is no page %q; begin with %s", name, strings.Join(known, ", "))
+	if name := firstSegment(u.Path); name != "" && !slices.Contains(pageNames, name) {
+		return "", fmt.Errorf("path: there is no page %q; begin with %s", name, strings.Join(pageNames, ", "))
 	}
 	return u.String(), nil
 }
 
-// maxForm is the largest size of a form, in bytes.
-const maxForm = 1 << 20
+// maxFormBytes limits the size of a form, in bytes.
+const maxFormBytes = 1 << 20
 
-// admit refuses requests of other browsers, and answers requests that open a link. It returns true
-// if the request is for a page of the console.
+// admit reports whether the request may proceed to a page handler. If not, admit has already
+// responded: it either rejected the request or redeemed a one-time link.
 func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	h := w.Header()
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
-	h.Set("Referrer-Policy", "same-origin") // with no-referrer, browsers hide the origin of our own forms too
+	h.Set("Referrer-Policy", "same-origin") // no-referrer would hide the Origin of our own forms
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
@@ -82,22 +82,21 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 		refuse(w)
 		return false
 	}
-	if key, opens := strings.CutPrefix(rest, "open/"); opens && r.Method == http.MethodGet {
-		g.open(w, r, key)
+	if key, isLink := strings.CutPrefix(rest, "open/"); isLink && r.Method == http.MethodGet {
+		g.redeemLink(w, r, key)
 		return false
 	}
 	if !g.isAdmitted(r) {
 		refuse(w)
 		return false
 	}
-	if rest != papersPath { // the page for papers has its own limit, see maxPapersSize
+	if rest != papersPath { // file uploads there are limited by maxPapersSize
 		r.Body = &limitedBody{r.Body, bodyLimit(rest)}
 	}
 	return true
 }
 
-// isAdmitted reports whether the request comes from the admitted browser, and not from a page of
-// another server in that browser.
+// isAdmitted reports whether the request carries the cookie and was not triggered by another site.
 func (g *guard) isAdmitted(r *http.Request) bool {
 	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+g.address {
 		return false
@@ -106,33 +105,33 @@ func (g *guard) isAdmitted(r *http.Request) bool {
 		return false
 	}
 	cookie, err := r.Cookie(g.cookie.Name)
-	return err == nil && equalSecrets(cookie.Value, g.cookie.Value) && g.cross.Check(r) == nil
+	return err == nil && equalSecrets(cookie.Value, g.cookie.Value) && g.crossOrigin.Check(r) == nil
 }
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// open sends the cookie to a browser that opens a link. A person can click the link on
-// another site. After a redirect that began there, browsers would not send a SameSite=Strict
-// cookie. So open answers with a page that leads on, and not with a redirect.
-func (g *guard) open(w http.ResponseWriter, r *http.Request, key string) {
+// redeemLink redeems a one-time link and sets the cookie. The link may have been clicked on another site,
+// and browsers withhold SameSite=Strict cookies after a cross-site redirect. So open responds with
+// a page that refreshes to the target instead of redirecting.
+func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	g.mu.Lock()
-	page, known := g.links[key]
-	if known {
-		delete(g.links, key)
-		g.used[key] = page
-	} else if page, known = g.used[key]; known { // works again if the tab was closed by mistake
-		known = g.isAdmitted(r)
+	page, ok := g.unusedLinks[key]
+	if ok {
+		delete(g.unusedLinks, key)
+		g.usedLinks[key] = page
+	} else if page, ok = g.usedLinks[key]; ok { // the admitted browser may reuse its link
+		ok = g.isAdmitted(r)
 	}
 	g.mu.Unlock()
-	if !known {
+	if !ok {
 		refuse(w)
 		return
 	}
 	http.SetCookie(w, &g.cookie)
-	to := "/" + g.secret + "/" + page
-	w.Header().Set("Refresh", "0; url="+to)
+	target := "/" + g.secret + "/" + page
+	w.Header().Set("Refresh", "0; url="+target)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	fmt.Fprintf(w, "<!doctype html><title>risknet</title><link rel=\"icon\" href=\"/%s/icon.svg\"><a href=\"%s\">risknet</a>\n", g.secret, html.EscapeString(to))
+	fmt.Fprintf(w, "<!doctype html><title>risknet</title><link rel=\"icon\" href=\"/%s/icon.svg\"><a href=\"%s\">risknet</a>\n", g.secret, html.EscapeString(target))
 }
 
 func refuse(w http.ResponseWriter) {

@@ -33,7 +33,7 @@ type holdView struct {
 	Forms  []holdForm
 	Notice bool   // there can be a notice for the merchant
 	Again  string // address of a form that repeats the request, or empty
-	Fault  *fault
+	Fault  *errorView
 
 	Root     string // first part of every address; see [visit.link]
 	Sentence string // the request in one sentence
@@ -74,7 +74,7 @@ func (c *Console) stepsAbout(v *visit, id string) (steps []partnerStep, err erro
 		case m.What == partner.Allow:
 			who = m.By
 		}
-		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: kept.GetReceipt().GetAtMs(), Who: who, Text: v.labelOf(messageTexts, m.What), Words: m.Words})
+		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: kept.GetReceipt().GetAtMs(), Who: who, Text: v.lookupLabel(messageTexts, m.What), Words: m.Words})
 		return nil
 	})
 	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.AtMS, b.AtMS) })
@@ -97,7 +97,7 @@ func (c *Console) holdByID(v *visit, id string) (found *apiv1.Hold, err error) {
 func (c *Console) holdPage(v *visit) error { return c.showHold(v, url.Values{}, nil) }
 
 // showHold shows the page of a hold. The forms still have the person's entries.
-func (c *Console) showHold(v *visit, values url.Values, fault error) error {
+func (c *Console) showHold(v *visit, values url.Values, formErr error) error {
 	hold, err := c.holdByID(v, v.PathValue("id"))
 	if err != nil {
 		return err
@@ -107,8 +107,8 @@ func (c *Console) showHold(v *visit, values url.Values, fault error) error {
 		return err
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status, page.Fault = statusOf(fault), v.faultOf(fault)
+	if formErr != nil {
+		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
 	}
 	return v.show(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
@@ -130,7 +130,7 @@ func (c *Console) holdViewOf(v *visit, hold *apiv1.Hold, values url.Values) (pag
 	if c.canWrite() {
 		page.Forms = v.holdForms(hold, v.now().UnixMilli(), values)
 		if !hold.Received && (hold.State == partner.Lapsed || hold.State == partner.Expired) {
-			page.Again = address("holds/ask", repeatedRequest(hold))
+			page.Again = pageURL("holds/ask", repeatedRequest(hold))
 		}
 	}
 	c.addPayment(v, page)
@@ -147,7 +147,7 @@ func (c *Console) addPayment(v *visit, page *holdView) {
 	page.Payment = "decisions/" + answers[0].Id
 	for i, s := range answers[0].Subjects {
 		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 {
-			page.Merchant, page.Number = aboutPage(s), c.identifiers.identifierOf(s)
+			page.Merchant, page.Number = subjectURL(s), c.identifiers.lookup(s)
 			page.Listed = slices.ContainsFunc(answers[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
 			return
 		}
@@ -169,7 +169,7 @@ type holdNoticeView struct {
 	Language, Title, Text string
 	Other                 string // the same page in the other language
 	ID, Contact           string
-	Fault                 *fault
+	Fault                 *errorView
 }
 
 // holdNotice shows a notice for the merchant, to print. The person can choose its language.
@@ -177,20 +177,20 @@ func (c *Console) holdNotice(v *visit) error {
 	query := v.URL.Query()
 	noticeLocale := v.locale
 	if query.Has("in") {
-		noticeLocale = localeOf(query.Get("in"))
+		noticeLocale = parseLocale(query.Get("in"))
 	}
 	request := &apiv1.GetHoldNoticeRequest{Id: v.PathValue("id"), Language: "en", Contact: strings.TrimSpace(query.Get("contact"))}
 	if noticeLocale.chinese {
 		request.Language = "zh"
 	}
 	text, err := c.node.HoldNotice(v.Context(), request)
-	page := &holdNoticeView{Language: noticeLocale.tag(), ID: request.Id, Contact: request.Contact, Fault: v.faultOf(err)}
+	page := &holdNoticeView{Language: noticeLocale.tag(), ID: request.Id, Contact: request.Contact, Fault: v.explainError(err)}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	here := "holds/" + url.PathEscape(request.Id) + "/notice"
-	page.Other = address(here, url.Values{"in": {noticeLocale.other().tag()}, "contact": {request.Contact}})
+	page.Other = pageURL(here, url.Values{"in": {noticeLocale.other().tag()}, "contact": {request.Contact}})
 	status := http.StatusOK
 	if err != nil {
-		status = statusOf(err)
+		status = httpStatus(err)
 	}
-	return v.show(status, "holdnotice.html", "Notice for the merchant", address(here, query), page)
+	return v.show(status, "holdnotice.html", "Notice for the merchant", pageURL(here, query), page)
 }

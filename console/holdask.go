@@ -17,7 +17,7 @@ import (
 type askHoldView struct {
 	Fields  []field
 	Summary []string // empty while the person fills in the form
-	Fault   *fault
+	Fault   *errorView
 	// Departure warns that the chosen partner is suspended or has left. It is empty otherwise.
 	Departure string
 }
@@ -25,18 +25,18 @@ type askHoldView struct {
 func (c *Console) askHoldPage(v *visit) error { return c.showAskHold(v, v.URL.Query(), nil, nil) }
 
 // showAskHold shows the form with the person's entries.
-func (c *Console) showAskHold(v *visit, values url.Values, summary []string, fault error) error {
+func (c *Console) showAskHold(v *visit, values url.Values, summary []string, formErr error) error {
 	partners, err := v.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &askHoldView{Summary: summary, Fault: v.faultOf(fault), Fields: formOf(v.locale, fields.HoldRequestForm, values, partners)}
+	page := &askHoldView{Summary: summary, Fault: v.explainError(formErr), Fields: formOf(v.locale, fields.HoldRequestForm, values, partners)}
 	if page.Departure, err = v.departureText(values.Get("partner")); err != nil {
 		return err
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "holdask.html", "Ask for a hold", "holds/ask", page)
 }
@@ -51,7 +51,7 @@ func (c *Console) askHold(v *visit) error {
 	if form.Get("do") == "change" {
 		return c.showAskHold(v, form, nil, nil)
 	}
-	if err := v.readPartner(form); err != nil {
+	if err := v.resolvePartner(form); err != nil {
 		return c.showAskHold(v, form, nil, err)
 	}
 	request, err := readHoldRequest(form)

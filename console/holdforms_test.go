@@ -120,10 +120,10 @@ func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := fmt.Errorf("order 7: %w", &client.CallError{Status: nodeStatus})
-	if got := (locale{chinese: true}).faultOf(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
+	if got := (locale{chinese: true}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
 		t.Errorf("a Chinese page shows %q", got)
 	}
-	if got := (locale{}).faultOf(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
+	if got := (locale{}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
 		t.Errorf("an English page shows %q", got)
 	}
 	hold := &apiv1.Hold{Waits: "new words", WaitsInChinese: "新的说法"}

@@ -51,7 +51,7 @@ type holdsView struct {
 	Partly  bool      // there are more holds than were read
 	CanAsk  bool      // the person is allowed to ask for holds
 	Sheet   string
-	Fault   *fault
+	Fault   *errorView
 	// Filtered is set if the address names a filter.
 	Filtered bool
 	pager
@@ -95,7 +95,7 @@ var errLimitReached = errors.New("enough was read")
 // the newest first.
 func (c *Console) holds(v *visit) (list []*apiv1.Hold, isPartial bool, err error) {
 	query := v.URL.Query()
-	if err := v.readPartner(query); err != nil {
+	if err := v.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
 	request := &apiv1.ListHoldsRequest{States: allowedStates(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
@@ -182,7 +182,7 @@ func (v *visit) chooseHolds(list []*apiv1.Hold) (choices []kindChoice, chosen []
 		if k.name != "" {
 			query.Set("kind", k.name)
 		}
-		choices = append(choices, kindChoice{v.either(k.english, k.chinese), address("holds", query), explain.Many(len(matching)), k.name == kind})
+		choices = append(choices, kindChoice{v.either(k.english, k.chinese), pageURL("holds", query), explain.Many(len(matching)), k.name == kind})
 		if k.name == kind {
 			chosen, err = matching, nil
 		}
@@ -194,7 +194,7 @@ var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择
 
 func (c *Console) holdsPage(v *visit) error {
 	query := v.URL.Query()
-	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: address("holds.csv", query)}
+	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
 	var err error
 	if page.Filter, err = c.partnerFilter(v, fields.HoldStates); err != nil {
 		return err
@@ -210,7 +210,7 @@ func (c *Console) holdsPage(v *visit) error {
 		page.Choices, list, err = v.chooseHolds(list)
 	}
 	if err == nil {
-		page.pager, err = v.newPager("holds", len(list), pageRows)
+		page.pager, err = v.newPager("holds", len(list), rowsPerPage)
 	}
 	if err == nil {
 		list = list[page.from:page.to]
@@ -218,13 +218,13 @@ func (c *Console) holdsPage(v *visit) error {
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault, list = statusOf(err), v.faultOf(err), nil
+		status, page.Fault, list = httpStatus(err), v.explainError(err), nil
 	}
 	for _, h := range list {
 		query.Set("open", h.Id)
-		page.Rows = append(page.Rows, openRow{v.holdRow(h), address("holds", query), page.Open != nil && page.Open.Id == h.Id})
+		page.Rows = append(page.Rows, openRow{v.holdRow(h), pageURL("holds", query), page.Open != nil && page.Open.Id == h.Id})
 	}
-	return v.show(status, "holds.html", "Hold requests", address("holds", v.URL.Query()), page)
+	return v.show(status, "holds.html", "Hold requests", pageURL("holds", v.URL.Query()), page)
 }
 
 // openHold returns the hold whose details the page shows beside the list. That is the hold with the
@@ -243,7 +243,7 @@ func (c *Console) openHold(v *visit, id string, list []*apiv1.Hold) (*holdView, 
 	return c.holdViewOf(v, hold, url.Values{})
 }
 
-func (c *Console) holdsSheet(v *visit) error {
+func (c *Console) holdsCSV(v *visit) error {
 	list, _, err := c.holds(v)
 	if err == nil {
 		_, list, err = v.chooseHolds(list)
@@ -251,6 +251,6 @@ func (c *Console) holdsSheet(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.sendSheet("holds", fields.Hold.Sheet(list, v.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
+	return v.sendCSV("holds", fields.Hold.Sheet(list, v.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
 		"reference", "answer_words", "ended_at", "waits"))
 }

@@ -47,8 +47,8 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 		t.Errorf("the node was asked for %v", n.holdFilter)
 	}
 	wantTexts(t, p.read(200, "holds.csv"), "1250.00", "node n3 of bank does not answer")
-	if sheet := p.read(200, "holds.csv?kind=ours"); !strings.Contains(sheet, "A-2") || strings.Contains(sheet, "A-1") {
-		t.Errorf("the sheet has other holds than the page: %s", sheet)
+	if table := p.read(200, "holds.csv?kind=ours"); !strings.Contains(table, "A-2") || strings.Contains(table, "A-1") {
+		t.Errorf("the sheet has other holds than the page: %s", table)
 	}
 	for _, page := range []string{"holds?kind=none", "holds.csv?kind=none"} {
 		wantTexts(t, p.read(400, page), "kind: must be")
@@ -70,8 +70,8 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	n.holds[1].AllowedBy, n.holds[1].ToDo = "li", "hold"
 	wantTexts(t, p.read(200, holdPage), "It is held", `value="1,250.00"`)
 	for _, c := range []struct {
-		name, fault string
-		fields      []string
+		name, formErr string
+		fields        []string
 	}{
 		{"no payer", "“Whose customer paid the order?” is missing", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
 		{"a payer at another institution", "must not be held", []string{"held-amount", "1,250.00", "held-whole", "2000", "held-payer", "another"}},
@@ -80,7 +80,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 		{"a comma in place of the decimal point", "“Amount held”: &#34;12,50&#34; is not an amount", []string{"held-amount", "12,50", "held-whole", "2000", "held-payer", "theirs"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			wantTexts(t, p.send(400, holdPage, append(c.fields, "act", "held")...), c.fault, `value="2000"`)
+			wantTexts(t, p.send(400, holdPage, append(c.fields, "act", "held")...), c.formErr, `value="2000"`)
 		})
 	}
 	p.send(200, holdPage, "act", "held", "held-amount", "1,000.50", "held-whole", "2000", "held-payer", "theirs")

@@ -153,9 +153,9 @@ func TestHostileTextsOfLedgerAreEscaped(t *testing.T) {
 	page := p.read(200, "today")
 	wantTexts(t, page, "Rule =cmd()|&lt;script&gt;alert(1)&lt;/script&gt;\\u202e was turned on again.")
 	wantNoControls(t, page)
-	sheet := p.read(200, "today.csv")
-	wantTexts(t, sheet, "was turned on again.")
-	wantNoControls(t, sheet)
+	table := p.read(200, "today.csv")
+	wantTexts(t, table, "was turned on again.")
+	wantNoControls(t, table)
 }
 
 func TestChangedDraftIsNotSigned(t *testing.T) {

@@ -19,8 +19,8 @@ type hubNode interface {
 
 type ruleNode interface {
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
-	// AskHits and AskTrial ask the institution's own nodes or, for the hub, the nodes of members.
-	// Members answer the hub only a limited number of times a day.
+	// AskHits and AskTrial query the institution's own nodes or, when called by the hub, the
+	// members' nodes. Members limit how many such queries the hub may make per day.
 	AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 	AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error)
 	PublishRules(ctx context.Context, author *client.Author, source []byte) (version uint32, err error)
@@ -30,7 +30,7 @@ type draftNode interface {
 	Drafts(ctx context.Context) ([]client.KeptDraft, error)
 	PutDraft(ctx context.Context, d *client.CommandDraft) error
 	RemoveDraft(ctx context.Context, id string) error
-	// Cosigner returns an author that signs drafts of other people.
+	// Cosigner returns a signer for drafts written by others.
 	Cosigner() (*client.Author, error)
 	FreshKeyring(ctx context.Context) (*client.Keyring, error)
 }
@@ -45,38 +45,38 @@ type admissionNode interface {
 func (c *Console) hubPages() pages {
 	return pages{
 		"GET /today":     c.todayPage,
-		"GET /today.csv": c.todaySheet,
+		"GET /today.csv": c.todayCSV,
 
 		"GET /drafts":       c.draftsPage,
 		"POST /drafts":      c.uploadDraft,
-		"GET /drafts.csv":   c.draftsSheet,
+		"GET /drafts.csv":   c.draftsCSV,
 		"GET /drafts/{id}":  c.draftPage,
 		"POST /drafts/{id}": c.handleDraft,
 
 		"GET /rules":                              c.rulesPage,
-		"GET /rules.csv":                          c.rulesSheet,
+		"GET /rules.csv":                          c.rulesCSV,
 		"GET /rules/compare":                      c.comparePage,
-		"GET /rules/compare.csv":                  c.compareSheet,
+		"GET /rules/compare.csv":                  c.compareCSV,
 		"GET /rules/edit":                         c.editPage,
 		"POST /rules/edit":                        c.editRules,
 		"GET /rules/edit/{number}":                c.editedPage,
 		"POST /rules/trials":                      c.tryRules,
 		"GET /rules/trials/{number}":              c.trialPage,
-		"GET /rules/trials/{number}/sheet.csv":    c.trialSheet,
+		"GET /rules/trials/{number}/sheet.csv":    c.trialCSV,
 		"POST /rules/hits":                        c.askHits,
 		"GET /rules/hits/{number}":                c.hitsPage,
-		"GET /rules/hits/{number}/sheet.csv":      c.hitsSheet,
+		"GET /rules/hits/{number}/sheet.csv":      c.hitsCSV,
 		"GET /rules/change":                       c.changePage,
 		"POST /rules/change":                      c.changeRules,
 		"GET /permits":                            c.permitsPage,
-		"GET /permits.csv":                        c.permitsSheet,
+		"GET /permits.csv":                        c.permitsCSV,
 		"POST /permits/ask":                       c.askPermit,
 		"GET /permits/change":                     c.changePermitPage,
 		"POST /permits/change":                    c.changePermit,
 		"GET /institutions":                       c.institutionsPage,
-		"GET /institutions.csv":                   c.institutionsSheet,
+		"GET /institutions.csv":                   c.institutionsCSV,
 		"GET /institutions/new":                   c.newcomerPage,
-		"POST /institutions/new":                  c.takeInInstitution,
+		"POST /institutions/new":                  c.admitInstitution,
 		"GET /institutions/{reporter}":            c.institutionPage,
 		"GET /institutions/{reporter}/move":       c.movePage,
 		"POST /institutions/{reporter}/move":      c.moveInstitution,

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// silenceNews returns parts of a sentence about the nodes that do not answer now, and about the
-// nodes that did not answer at some time after since.
+// silenceNews returns sentence fragments about nodes that are down now or were down at some point
+// after since.
 func (v *visit) silenceNews(nodes []nodeView, since int64) (parts []newsPart) {
 	add := func(format string, args ...any) {
 		parts = append(parts, newsPart{Text: fmt.Sprintf(format, args...), Link: v.link("network")})
@@ -21,39 +21,39 @@ func (v *visit) silenceNews(nodes []nodeView, since int64) (parts []newsPart) {
 	} else if len(silentNow) > 1 {
 		add(v.either("%s nodes do not answer", "%s 个节点无应答"), explain.Many(len(silentNow)))
 	}
-	if answeringAgain, silentMS := v.console.silences.silentSince(since, nodes); len(answeringAgain) == 1 {
-		add(v.either("%s did not answer at %s", "节点 %s在 %s 无应答"), v.nodeText(namedNode{Name: answeringAgain[0].Name, Institution: answeringAgain[0].Institution}), hourText(silentMS))
+	if answeringAgain, silentMS := v.console.outages.recoveredSince(since, nodes); len(answeringAgain) == 1 {
+		add(v.either("%s did not answer at %s", "节点 %s在 %s 无应答"), v.nodeText(namedNode{Name: answeringAgain[0].Name, Institution: answeringAgain[0].Institution}), formatClock(silentMS))
 	} else if len(answeringAgain) > 1 {
-		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.Many(len(answeringAgain)), hourText(silentMS))
+		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.Many(len(answeringAgain)), formatClock(silentMS))
 	}
 	return parts
 }
 
-// startReadingLastDay reads the entries of the last 24 hours in the background.
+// startReadingLastDay starts reading the ledger entries of the last 24 hours in the background.
 func (c *Console) startReadingLastDay() func(time.Duration) (*newestEntries, int64) {
 	return c.lastDay.refresh(newestMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
-		ctx, stop := context.WithTimeout(c.tasks.context, requestTimeout)
-		defer stop()
-		return (&auditDesk{Console: c}).readNewest(ctx, 0), nil
+		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
+		defer cancel()
+		return (&auditHandlers{Console: c}).readNewest(ctx, 0), nil
 	})
 }
 
-// largeReportsOf names unusually large reports, as the auditor's start page does.
-func (v *visit) largeReportsOf(lastDay *newestEntries) []newsPart {
-	reporterNames, err := v.console.namesOf(v)
-	if err != nil || !slices.ContainsFunc(lastDay.lines, isLarge) {
+// largeReportNews returns sentence fragments about unusually large reports.
+func (v *visit) largeReportNews(lastDay *newestEntries) []newsPart {
+	reporterNames, err := v.console.loadNames(v)
+	if err != nil || !slices.ContainsFunc(lastDay.lines, isLargeReport) {
 		return nil
 	}
 	return v.largeReports(lastDay, reporterNames)
 }
 
-// hubNews returns the sentence that says whether the last 24 hours were as usual in the network. It
-// returns nil if some of the data for the sentence is missing or still being read.
+// hubNews returns the headline of the hub's start page, which states whether the last 24 hours were
+// normal. It returns nil if any input is missing or still loading.
 func (v *visit) hubNews(page *todayView, yesterday *closedDay, lastDay *newestEntries) *newsLine {
 	now := v.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
-	if page.NodesAt == 0 { // the status takes longer if a node does not answer
-		page.reading = page.reading || v.console.health.isRefreshing()
+	if page.NodesAt == 0 { // the status is slow to arrive when a node is down
+		page.reading = page.reading || v.console.nodeStatus.isRefreshing()
 		return nil
 	}
 	if lastDay == nil {
@@ -67,30 +67,30 @@ func (v *visit) hubNews(page *todayView, yesterday *closedDay, lastDay *newestEn
 	if err != nil {
 		return nil
 	}
-	news, hints, counts := &entryNews{}, 0, v.console.today.waitForCounts(page.Since, 0)
-	for _, list := range [][]ledgerEvent{counts.refused, counts.undone, counts.rules} {
-		for _, e := range list {
-			if e.at >= since {
+	news, doubtfulCount, counts := &entryCounts{}, 0, v.console.todayCounter.waitForCounts(page.Since, 0)
+	for _, events := range [][]ledgerEvent{counts.refused, counts.undone, counts.rules} {
+		for _, e := range events {
+			if e.atMs >= since {
 				news.add(e.params.Kind().String(), e.refusal != risk.Accepted)
 			}
 		}
 	}
 	for _, entry := range entries {
 		if entry.What == "listings_doubted" && entry.AtMs >= since {
-			hints++
+			doubtfulCount++
 		}
 	}
 	silent, otherNews := v.silenceNews(page.nodes, since), v.ruleNews(news)
-	if len(silent) == 0 { // the console notices silent nodes only while it runs
+	if len(silent) == 0 { // past outages may be unknown, so claim only "now"
 		otherNews = slices.Insert(otherNews, 0, newsPart{Text: v.either("all nodes answer now", "目前所有节点均正常应答"), Link: v.link("network")})
 	}
-	unusualNews := slices.Concat(silent, v.largeReportsOf(lastDay),
-		v.countNews(hints, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), v.unusualNews(news))
-	if yesterday != nil && len(yesterday.closed) > 0 {
-		if missing := v.notClosed(yesterday.closed, page.nodes); len(missing) == 1 {
-			otherNews = append(otherNews, newsPart{Text: fmt.Sprintf(v.either("%s has not closed yesterday yet", "%s尚未报送昨日交易"), v.spaceBeforeChinese(missing[0])), Link: v.link(closedMonth(now))})
+	unusualNews := slices.Concat(silent, v.largeReportNews(lastDay),
+		v.countNews(doubtfulCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), v.unusualNews(news))
+	if yesterday != nil && len(yesterday.institutions) > 0 {
+		if missing := v.institutionsNotClosed(yesterday.institutions, page.nodes); len(missing) == 1 {
+			otherNews = append(otherNews, newsPart{Text: fmt.Sprintf(v.either("%s has not closed yesterday yet", "%s尚未报送昨日交易"), v.spaceBeforeChinese(missing[0])), Link: v.link(yesterdaysMonthURL(now))})
 		} else {
-			otherNews = append(otherNews, v.countNews(len(missing), phrase{"%d institutions have not closed yesterday yet", "%d 家机构尚未报送昨日交易"}, closedMonth(now))...)
+			otherNews = append(otherNews, v.countNews(len(missing), phrase{"%d institutions have not closed yesterday yet", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
 		}
 	}
 	return v.newNewsLine(v.either("The last 24 hours were as usual", "最近 24 小时运行正常"), v.either("Not as usual in the last 24 hours", "最近 24 小时有异常"), unusualNews, otherNews)

@@ -1,6 +1,6 @@
 package console
 
-// icons are drawn with lines on a field of 20 by 20.
+// icons holds SVG path data for line icons on a 20×20 grid.
 var icons = map[string]string{
 	"book":         "M4 4h5a2 2 0 0 1 1 .5A2 2 0 0 1 11 4h5v12h-5l-1 1-1-1H4zM10 5v11",
 	"history":      "M10 4a6.500 6.500 0 1 1-6 4M4 4v4h4M10 7v3.500l2.500 1.500",

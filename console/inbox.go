@@ -59,7 +59,7 @@ type inboxView struct {
 	Actions     []string
 	Kinds       []string
 	Done        string
-	Fault       *fault
+	Fault       *errorView
 	Again       url.Values // form to send again if a colleague was faster
 	EntryToTake string     // id of the entry to take, if the person's name is unknown
 	TakeForm    url.Values // form to send again with the name
@@ -101,13 +101,13 @@ func (c *Console) inboxPage(v *visit) error {
 
 // showInboxError shows the inbox with an error.
 func (c *Console) showInboxError(v *visit, status int, err error) error {
-	return c.showInbox(v, status, &inboxView{Fault: v.faultOf(err)})
+	return c.showInbox(v, status, &inboxView{Fault: v.explainError(err)})
 }
 
 // showInbox shows the inbox, and fills in the fields that do not depend on the caller.
 func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	query := v.URL.Query()
-	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", v.results(), identifierChoices.Kinds, c.personName("")
+	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", v.results(), identifierChoices.Kinds, c.resolveUserName("")
 	for a := risk.Allow; a.Valid(); a++ {
 		page.Actions = append(page.Actions, a.String())
 	}
@@ -131,39 +131,39 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 			return err
 		}
 		query.Set("page", strconv.Itoa(page.Pages)) // the last entry of the page was settled
-		return v.redirect(address("inbox", query))
+		return v.redirect(pageURL("inbox", query))
 	}
 	if len(query) > 0 {
 		page.Query = "?" + query.Encode()
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: linkOf(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e)}
+		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e)}
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
 		case e.Product != "":
 			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + v.word(e.Outcome))
 		case e.Outcome != "":
-			row.Ended = v.labelOf(stateTexts, e.Outcome)
+			row.Ended = v.lookupLabel(stateTexts, e.Outcome)
 		}
 		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.Person)
 		row.Words, row.Undo = v.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
 		page.Entries = append(page.Entries, row)
 	}
-	return v.show(status, "inbox.html", "Inbox", address("inbox", v.URL.Query()), page)
+	return v.show(status, "inbox.html", "Inbox", pageURL("inbox", v.URL.Query()), page)
 }
 
 // entryTitle returns the title of an entry in the inbox.
 func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {
-		return l.labelOf(partnerEntryTitles, e.What)
+		return l.lookupLabel(partnerEntryTitles, e.What)
 	}
 	return l.describeEntry(e)
 }
 
-// linkOf returns the page on which a person deals with the entry. It is empty if there is none.
-func linkOf(e *apiv1.InboxEntry) string {
+// entryURL returns the page on which a person deals with the entry. It is empty if there is none.
+func entryURL(e *apiv1.InboxEntry) string {
 	switch {
 	case e.Partner != "":
 		return partnerLink(e)
@@ -209,7 +209,7 @@ func (c *Console) handleEntry(v *visit) error {
 	in := &apiv1.HandleEntryRequest{Id: v.PathValue("id"), State: v.PostForm.Get("state"), By: strings.TrimSpace(v.PostForm.Get("by")),
 		Result: v.PostForm.Get("result"), Anyway: v.PostForm.Get("anyway") != ""}
 	if in.State == "taken" {
-		if in.By = c.personName(in.By); in.By == "" {
+		if in.By = c.resolveUserName(in.By); in.By == "" {
 			return c.showInbox(v, http.StatusOK, &inboxView{EntryToTake: in.Id, TakeForm: v.PostForm})
 		}
 		if v.PostForm.Has("from") && c.isStillTakenBy(v.Context(), in.Id, v.PostForm.Get("from")) {
@@ -226,19 +226,19 @@ func (c *Console) handleEntry(v *visit) error {
 	entry, err := client.SettleEntry(v.Context(), c.node, in, did)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
 		repeatForm := url.Values{"id": {in.Id}, "state": {in.State}, "by": {in.By}, "result": {in.Result}, "action": {v.PostForm.Get("action")}}
-		return c.showInbox(v, http.StatusConflict, &inboxView{Fault: v.faultOf(err), Again: repeatForm})
+		return c.showInbox(v, http.StatusConflict, &inboxView{Fault: v.explainError(err), Again: repeatForm})
 	}
 	if err != nil {
-		return c.showInboxError(v, statusOf(err), err)
+		return c.showInboxError(v, httpStatus(err), err)
 	}
 	if v.PostForm.Get("stay") != "" { // the form was on the page of a matter; see matter
-		return v.redirect(linkOf(entry))
+		return v.redirect(entryURL(entry))
 	}
 	query := v.URL.Query() // query of the list that has the entry
 	if !query.Has("all") && !query.Has("what") {
 		query.Set("all", "no")
 	}
-	return v.redirect(address("inbox", query))
+	return v.redirect(pageURL("inbox", query))
 }
 
 var errUnreadCustomers = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
@@ -257,12 +257,12 @@ func (c *Console) watchCustomers(v *visit) error {
 	var tokens []*apiv1.AskedToken
 	if v.PostForm.Get("none") == "" {
 		if named, tokens, err = c.readCustomers(v, kind); err != nil {
-			return c.showInbox(v, http.StatusBadRequest, &inboxView{Fault: v.faultOf(err), Named: v.PostForm})
+			return c.showInbox(v, http.StatusBadRequest, &inboxView{Fault: v.explainError(err), Named: v.PostForm})
 		}
 	}
 	n, err := c.node.WatchSubjects(v.Context(), kind, tokens)
 	if err != nil {
-		return c.showInboxError(v, statusOf(err), err)
+		return c.showInboxError(v, httpStatus(err), err)
 	}
 	c.identifiers.add(named)
 	return c.showInbox(v, http.StatusOK, &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)})
@@ -281,19 +281,19 @@ func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.Named, []*apiv
 	return named, tokens, err
 }
 
-func (c *Console) inboxSheet(v *visit) error {
+func (c *Console) inboxCSV(v *visit) error {
 	entries, err := c.inboxEntries(v.Context(), true)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Time"), v.translate("What"), v.translate("State"), v.translate("Taken by"), v.translate("About"), v.translate("Listing"), v.translate("Advice"), v.translate("Complaint"), v.translate("Due"), v.either("Result", "处理结果"), v.translate("How the complaint ended"), v.translate("Partner"), v.translate("Order"), v.translate("Amount"), v.translate("Currency"), v.translate("Hold request"), v.translate("Warning")}}
+	table := [][]string{{v.translate("Time"), v.translate("What"), v.translate("State"), v.translate("Taken by"), v.translate("About"), v.translate("Listing"), v.translate("Advice"), v.translate("Complaint"), v.translate("Due"), v.either("Result", "处理结果"), v.translate("How the complaint ended"), v.translate("Partner"), v.translate("Order"), v.translate("Amount"), v.translate("Currency"), v.translate("Hold request"), v.translate("Warning")}}
 	for _, e := range entries {
 		amount := ""
 		if e.Amount != 0 {
 			amount = amountCell(e.Amount, e.Currency)
 		}
-		sheet = append(sheet, []string{apiv1.Moment(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.of(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.Moment(e.DueMs), e.Result, e.Outcome,
+		table = append(table, []string{apiv1.Moment(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.of(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.Moment(e.DueMs), e.Result, e.Outcome,
 			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
 	}
-	return v.sendSheet("inbox", sheet)
+	return v.sendCSV("inbox", table)
 }

@@ -23,14 +23,14 @@ func (v *visit) chooseEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 		if what != "" {
 			query.Set("what", what)
 		}
-		return address("inbox", query)
+		return pageURL("inbox", query)
 	}
 	if page.OtherViewLink = link("yes", what); page.All {
 		page.OtherViewLink = link("no", what)
 	}
 	counts, news := map[string]int{}, 0
 	for _, entry := range entries {
-		topicName, isNotice := entryKindOf(entry.What).topic.name, !page.All && v.console.isNotice(entry)
+		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.All && v.console.isNotice(entry)
 		if isNotice {
 			news++
 		} else {
@@ -50,7 +50,7 @@ func (v *visit) chooseEntries(page *inboxView, entries []*apiv1.InboxEntry, quer
 	if news > 0 {
 		choices = append(choices, kindChoice{v.either("Good to know", "进展通知"), link(all, noticeFilter), explain.Many(news), what == noticeFilter})
 	}
-	if k := entryKindOf(what); what != "" && k.topic != otherTopic {
+	if k := lookupEntryKind(what); what != "" && k.topic != otherTopic {
 		page.ChosenKind = v.withCount(k.several, len(chosen))
 	}
 	if what == "payments_passed" && len(chosen) > 0 { // one payee can have several entries
@@ -81,9 +81,9 @@ func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
 func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
 	nodes := c.startReadingNodes(time.Minute)
 	var tasks hubTasks
-	c.readToSign(v, &tasks)
+	c.addPendingDrafts(v, &tasks)
 	status, _ := nodes(todayWait)
 	tasks.silent = silentNodes(newNodeViews(status.GetRows(), v.now()))
-	c.silences.addTo(tasks.silent)
+	c.outages.annotate(tasks.silent)
 	return firstRows(v.hubRows(&tasks)), tasks.count()
 }

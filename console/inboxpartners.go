@@ -30,7 +30,7 @@ func partnerLink(e *apiv1.InboxEntry) string {
 	case e.What == "holds_not_theirs":
 		return "holds/partners"
 	case strings.HasPrefix(e.What, "partner_"):
-		return address("holds", url.Values{"partner": {e.Partner}})
+		return pageURL("holds", url.Values{"partner": {e.Partner}})
 	}
 	return ""
 }
@@ -66,7 +66,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 			entry.Ended += l.either(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted {
-			entry.Ended += l.either(", ", "，") + l.labelOf([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
+			entry.Ended += l.either(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":
 		entry.Ended = l.format(fields.WarningStates.Text(entry.Outcome))

@@ -11,32 +11,32 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// maxInspections is the largest size of a file with inspections, in bytes. It is small, because the
-// page waits until the file is read.
+// maxInspectionsBytes limits an uploaded file of merchant inspections, in bytes. The limit is low
+// because the request blocks until the file is processed.
 const (
-	maxInspections = 8 << 20
-	inspections    = "inspections"
+	maxInspectionsBytes = 8 << 20
+	inspections         = "inspections"
 )
 
-// maxInspectionRejects is the largest number of rejected lines that the page shows.
+// maxInspectionRejects limits how many rejected lines the page shows.
 const maxInspectionRejects = 100
 
-// inspectionsView is the form for inspections of merchants, with the result after they were sent.
+// inspectionsView is the form for reporting merchant inspections, and the result of submitting it.
 type inspectionsView struct {
 	client.Inspection
-	Table []field // fields for the columns and the sheet of a table
+	Table []field // options for reading a spreadsheet
 	Sent  *importResult
 	Notes []string
-	More  int // number of rejected lines that the page leaves out
-	Fault *fault
+	More  int // number of rejected lines not shown
+	Fault *errorView
 }
 
 func (c *Console) inspectionsPage(v *visit) error { return v.showInspections(&inspectionsView{}, nil) }
 
-func (v *visit) showInspections(page *inspectionsView, fault error) error {
+func (v *visit) showInspections(page *inspectionsView, formErr error) error {
 	status := http.StatusOK
-	if fault != nil {
-		status, page.Fault = statusOf(fault), v.faultOf(fault)
+	if formErr != nil {
+		status, page.Fault = httpStatus(formErr), v.explainError(formErr)
 	}
 	page.Table = []field{columnsField, sheetField}
 	for i := range page.Table {
@@ -44,8 +44,8 @@ func (v *visit) showInspections(page *inspectionsView, fault error) error {
 	}
 	if sent := page.Sent; sent != nil {
 		shownResult := *sent
-		shownResult.Ended, shownResult.Lifted = 0, 0 // notesOf would say that their source has taken them back
-		page.Notes = v.notesOf(&shownResult)
+		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes would describe these as withdrawn listings
+		page.Notes = v.importNotes(&shownResult)
 		if len(sent.First) > 0 && sent.Undated > 0 {
 			page.Notes = append(page.Notes, v.translate("Results without a date: %d. They count from now on. So send files in the order in which they were written, or add a column with the day of each inspection.", sent.Undated))
 		}
@@ -58,9 +58,9 @@ func (v *visit) showInspections(page *inspectionsView, fault error) error {
 	return v.show(status, "inspections.html", "Inspections of merchants", "inspections", page)
 }
 
-// addInspections does what `risknet attest add --inspection` does.
+// addInspections is the equivalent of `risknet attest add --inspection`.
 func (c *Console) addInspections(v *visit) error {
-	text, _, err := v.upload("file", maxInspections)
+	text, _, err := v.readFormFile("file", maxInspectionsBytes)
 	if err != nil {
 		return err
 	}
@@ -68,19 +68,20 @@ func (c *Console) addInspections(v *visit) error {
 	return v.showInspections(page, c.sendInspections(v, page, text))
 }
 
-// inspectionRows opens a reader for the file, or for the single inspection in the form.
+// inspectionRows returns a reader for file or, if file is empty, for the single inspection typed
+// into the form.
 func (v *visit) inspectionRows(inspection client.Inspection, file []byte) (*client.RowReader, error) {
 	if len(file) == 0 {
 		return client.InspectionRows([]client.Inspection{inspection})
 	}
-	columns, err := columnsOf(v.PostForm.Get(columnsField.Name))
+	columns, err := parseColumns(v.PostForm.Get(columnsField.Name))
 	if err != nil {
 		return nil, err
 	}
 	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: v.PostForm.Get(sheetField.Name)})
 	switch {
 	case err == nil:
-		rows.Ahead() // finds out whether dates begin with the day or the month
+		rows.Ahead() // detects whether dates are day-first or month-first
 	case strings.HasPrefix(err.Error(), "column: none has "):
 		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or the result has none; call the file's columns merchant, result, next and note, or name them under Columns")
 	}
@@ -92,9 +93,9 @@ func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) 
 		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file, or type one merchant")
 	}
 	template := client.NewInspectionReport(wallclock.Now(), page.Note)
-	first, err := v.inspectionRows(page.Inspection, file)
+	firstPass, err := v.inspectionRows(page.Inspection, file)
 	if err == nil {
-		err = template.Latest(first)
+		err = template.Latest(firstPass)
 	}
 	if err != nil {
 		return err
@@ -122,10 +123,10 @@ func (c *Console) sendInspections(v *visit, page *inspectionsView, file []byte) 
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	result.recordForm(rows)
+	result.recordFormat(rows)
 	page.Sent = result
 	if len(file) == 0 && len(result.Rejects) == 0 {
-		page.Inspection = client.Inspection{} // an empty form for the next inspection
+		page.Inspection = client.Inspection{} // clear the form for the next inspection
 	}
 	return nil
 }

@@ -20,32 +20,33 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// institutionView is the page of one institution, with the stages to which it can move.
+// institutionView is the page of one institution. It shows the institution's admission stage and
+// the stages it can move to.
 type institutionView struct {
 	institutionRow
-	Title           string // name of its stage
+	Title           string // name of the current stage
 	Steps           []stageStep
 	Moves           []moveView
-	NeedsTest       bool   // next, its node has to pass the conformance test
-	PrecisionText   string // calculation of its precision; empty if it had no errors
-	Report          string // path of the saved conformance report; empty for none
+	NeedsTest       bool   // the node must pass the conformance test next
+	PrecisionText   string // how its accuracy was computed; empty if no errors
+	Report          string // path of the saved conformance report, if any
 	TestFault       string // why the conformance report is not sufficient
-	AllowedPurposes string // purposes for which it is allowed to use the data
-	CanChange       bool   // the hub can change these purposes
-	Weeks           *chart // its reports by week; nil if the ledger cannot be read
-	Whole           bool   // no week is missing in the chart
-	Fault           *fault
+	AllowedPurposes string // permitted uses of the network's data
+	CanChange       bool   // the hub can change AllowedPurposes
+	Weeks           *chart // reports per week; nil if the ledger is unreadable
+	Whole           bool   // the chart is complete
+	Fault           *errorView
 }
 
-// moveView is a stage to which the institution can move.
+// moveView is a stage that the institution can move to.
 type moveView struct {
 	To, Title   string
-	IsNextStage bool // it is the next stage on the way to live
+	IsNextStage bool // the regular next step towards going live
 }
 
 func (c *Console) institutionPage(v *visit) error { return c.showInstitution(v, nil) }
 
-func (c *Console) showInstitution(v *visit, fault error) error {
+func (c *Console) showInstitution(v *visit, formErr error) error {
 	rows, err := c.readAllInstitutions(v)
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func (c *Console) showInstitution(v *visit, fault error) error {
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
-	page := &institutionView{institutionRow: rows[index], Title: v.stageTitle(stage), Steps: v.stepsOf(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Fault: v.faultOf(fault)}
+	page := &institutionView{institutionRow: rows[index], Title: v.stageTitle(stage), Steps: v.admissionSteps(stage), NeedsTest: stage == risk.StageSandbox && hasNode, Fault: v.explainError(formErr)}
 	if page.Errors > 0 {
 		if page.PrecisionText, err = c.precisionText(v, page.Institution); err != nil {
 			return err
@@ -73,18 +74,18 @@ func (c *Console) showInstitution(v *visit, fault error) error {
 		page.Missing, page.Steps = "", nil
 	}
 	next := stage.Next()
-	if stage == risk.StageSuspended { // the network accepts only the stage before the suspension
+	if stage == risk.StageSuspended { // the network accepts only the previous stage
 		next = append(next, risk.StageLive, risk.StageQuarantined)
 	}
 	for _, to := range next {
 		if !hasNode && (to == risk.StageShadow || to == risk.StageSigned) {
-			continue // these moves need a proof about the node
+			continue // these stages require a node
 		}
 		page.Moves = append(page.Moves, moveView{to.String(), v.stageTitle(to), to == stage+1 && to <= risk.StageLive})
 	}
 	if page.NeedsTest {
-		if _, err := os.Stat(c.reportFile(reporter)); err == nil {
-			page.Report = c.reportFile(reporter)
+		if _, err := os.Stat(c.conformanceReportPath(reporter)); err == nil {
+			page.Report = c.conformanceReportPath(reporter)
 			if _, err := c.conformanceProof(v, reporter); err != nil {
 				page.TestFault = err.Error()
 			}
@@ -94,13 +95,13 @@ func (c *Console) showInstitution(v *visit, fault error) error {
 		page.Weeks, page.Whole = c.reportsByWeek(v, id)
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "institution.html", "Institution", "institutions/"+reporter, page)
 }
 
-// precisionText explains how the precision of an institution with errors was calculated; see
+// precisionText explains how an institution's reporting accuracy was computed; see
 // [risk.Policy.Precision].
 func (c *Console) precisionText(v *visit, institution *apiv1.Institution) (string, error) {
 	policy, err := c.node.Policy(v.Context())
@@ -111,16 +112,17 @@ func (c *Console) precisionText(v *visit, institution *apiv1.Institution) (strin
 		explain.Many(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
-// reportFile returns the path of the report about an institution's conformance test, which shows
-// that its node answers checks correctly. The report's hash enters the ledger. Callers look up the
-// reporting id before they read or write the file, so the path cannot lead to another directory.
-func (c *Console) reportFile(reporter string) string {
-	return filepath.Join(filepath.Dir(c.openings), "conformance-"+reporter+".json")
+// conformanceReportPath returns the path of an institution's conformance report, which shows that its node
+// answers checks correctly. The report's hash is recorded in the ledger. Callers verify that
+// reporter is a known id before they touch the file, which rules out path traversal.
+func (c *Console) conformanceReportPath(reporter string) string {
+	return filepath.Join(filepath.Dir(c.openingsPath), "conformance-"+reporter+".json")
 }
 
-// openingOf returns the line of openings.txt that proves which institution has a reporting id.
-func (c *Console) openingOf(v *visit, reporter string) (client.NamedOpening, error) {
-	openings, err := client.LoadOpenings(c.openings)
+// findOpening returns the line of openings.txt that links a pseudonymous reporter id to an
+// institution's name.
+func (c *Console) findOpening(v *visit, reporter string) (client.NamedOpening, error) {
+	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
 		return client.NamedOpening{}, err
 	}
@@ -131,9 +133,9 @@ func (c *Console) openingOf(v *visit, reporter string) (client.NamedOpening, err
 	return openings[index], nil
 }
 
-// nodeOf returns the institution's node, or the first one if it has several.
-func (c *Console) nodeOf(v *visit, reporter string) (*apiv1.Node, error) {
-	opening, err := c.openingOf(v, reporter)
+// findInstitutionNode returns the institution's first node.
+func (c *Console) findInstitutionNode(v *visit, reporter string) (*apiv1.Node, error) {
+	opening, err := c.findOpening(v, reporter)
 	if err != nil {
 		return nil, err
 	}
@@ -148,17 +150,17 @@ func (c *Console) nodeOf(v *visit, reporter string) (*apiv1.Node, error) {
 	return c.node.ItsNode(v.Context(), opening.Opening, network.Nodes[index].Name)
 }
 
-// conformanceProof returns the proof for the move to the trial in production: the hash of the
-// report of a conformance test that the institution's node has passed.
+// conformanceProof returns the hash of the institution's passing conformance report. The move to
+// the shadow stage, a trial in production, requires this hash as proof.
 func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, err error) {
-	node, err := c.nodeOf(v, reporter)
+	node, err := c.findInstitutionNode(v, reporter)
 	if err == nil {
 		err = c.node.KnowsItsReporter(v.Context(), node.Name)
 	}
 	if err != nil {
 		return proof, err
 	}
-	text, err := os.ReadFile(c.reportFile(reporter))
+	text, err := os.ReadFile(c.conformanceReportPath(reporter))
 	if err != nil {
 		return proof, errors.New(v.translate("proof: is missing; run the conformance test first"))
 	}
@@ -168,10 +170,10 @@ func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, 
 	return proof, err
 }
 
-// commonHead compares the ledger of the institution's node with the hub's. It returns the newest
-// head (size and root of a ledger) that both have.
+// commonHead returns the latest ledger size and root hash on which the institution's node and the
+// hub agree.
 func (c *Console) commonHead(v *visit, reporter string) (risk.Head, error) {
-	node, err := c.nodeOf(v, reporter)
+	node, err := c.findInstitutionNode(v, reporter)
 	if err != nil {
 		return risk.Head{}, err
 	}
@@ -193,26 +195,26 @@ func (c *Console) commonHead(v *visit, reporter string) (risk.Head, error) {
 }
 
 func (c *Console) movePage(v *visit) error {
-	o, err := c.moveOrder(v, v.URL.Query())
+	order, err := c.moveOrder(v, v.URL.Query())
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return v.showOrder(o)
+	return v.showOrder(order)
 }
 
 func (c *Console) moveInstitution(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	o, err := c.moveOrder(v, v.PostForm)
+	order, err := c.moveOrder(v, v.PostForm)
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return c.signOrder(v, o)
+	return c.signOrder(v, order)
 }
 
-// moveOrder reads the stage to which an institution is to move, and collects the proofs that the
-// move needs.
+// moveOrder builds the command that moves an institution to the requested stage, including any
+// proofs that the stage requires.
 func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 	reporter, err := risk.ParseID(v.PathValue("reporter"))
 	if err != nil {
@@ -222,33 +224,33 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 	if params.To, err = risk.ParseStage(values.Get("to")); err != nil {
 		return nil, errNoPage
 	}
-	pageAddress := "institutions/" + reporter.String()
-	order := &hubOrder{Title: "Move an institution", action: pageAddress + "/move", back: pageAddress, params: params, needsQuorum: params.To.Quorate() || values.Get("quorate") != "",
+	sharedURL := "institutions/" + reporter.String()
+	order := &hubOrder{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.Quorate() || values.Get("quorate") != "",
 		hidden: []field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
 		fields: []field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
 	institution, err := c.node.FindInstitution(v.Context(), reporter.String())
 	if err != nil {
 		return nil, err
 	}
-	// The institution returns to its stage before the suspension, so it needs no new proof.
+	// Ending a suspension restores the previous stage and needs no new proof.
 	if institution.Stage == risk.StageSuspended.String() && params.To != risk.StageExited {
 		order.needsQuorum = true
 		return order, nil
 	}
 	switch params.To {
 	case risk.StageSuspended:
-		order.notes, err = c.warnOfOpenProducts(v, reporter.String())
+		order.notes, err = c.openProductWarnings(v, reporter.String())
 	case risk.StageShadow:
 		params.Proof, err = c.conformanceProof(v, reporter.String())
 	case risk.StageSigned:
-		chosen := values["purposes"]
-		if len(chosen) == 0 {
-			chosen = []string{"transaction_screening"}
+		purposes := values["purposes"]
+		if len(purposes) == 0 {
+			purposes = []string{"transaction_screening"}
 		}
-		if params.Purposes, err = client.ParsePurposes(chosen); err != nil {
+		if params.Purposes, err = client.ParsePurposes(purposes); err != nil {
 			return nil, fmt.Errorf("purposes: %w", err)
 		}
-		order.addPurposeFields(chosen)
+		order.addPurposeFields(purposes)
 		var head risk.Head
 		head, err = c.commonHead(v, reporter.String())
 		params.Size, params.Root = head.Size, head.Root
@@ -256,15 +258,15 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 	return order, err
 }
 
-// handleConformance saves the conformance report that an institution has sent, or runs the
-// conformance test at its node.
+// handleConformance either saves an uploaded conformance report or runs the test against the
+// institution's node.
 func (c *Console) handleConformance(v *visit) error {
-	text, _, err := v.upload("file", maxForm)
+	text, _, err := v.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
 	reporter := v.PathValue("reporter")
-	node, err := c.nodeOf(v, reporter)
+	node, err := c.findInstitutionNode(v, reporter)
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
@@ -272,7 +274,7 @@ func (c *Console) handleConformance(v *visit) error {
 		if _, err = c.node.ProveNode(v.Context(), node, text); err != nil {
 			return c.showInstitution(v, fmt.Errorf("file: %w", err))
 		}
-		if err := os.WriteFile(c.reportFile(reporter), text, 0o600); err != nil {
+		if err := os.WriteFile(c.conformanceReportPath(reporter), text, 0o600); err != nil {
 			return err
 		}
 		return v.redirect("institutions/" + reporter)
@@ -287,9 +289,8 @@ func (c *Console) handleConformance(v *visit) error {
 	return v.redirect("institutions/" + reporter + "/run/" + strconv.Itoa(number))
 }
 
-// conformanceWait is the longest time that an institution's node can take to receive the listings
-// for the test.
-const conformanceWait = time.Minute
+// conformanceTimeout is how long to wait for the test listings to reach the institution's node.
+const conformanceTimeout = time.Minute
 
 func (c *Console) runConformance(ctx context.Context, t *task, l locale, author *client.Author, node *apiv1.Node, reporter string) (*client.Conformance, error) {
 	t.setProgress(progress{Text: l.translate("Identifiers that only the test uses are being listed.")})
@@ -305,7 +306,7 @@ func (c *Console) runConformance(ctx context.Context, t *task, l locale, author 
 		return nil, err
 	}
 	t.setProgress(progress{Text: l.translate("The node of the institution is catching up.")})
-	for began := time.Now(); ; {
+	for start := time.Now(); ; {
 		status, err := c.node.Status(ctx)
 		if err != nil {
 			return nil, err
@@ -314,7 +315,7 @@ func (c *Console) runConformance(ctx context.Context, t *task, l locale, author 
 		if index >= 0 && status[index].Size >= network.Head.GetSize() {
 			break
 		}
-		if time.Since(began) > conformanceWait {
+		if time.Since(start) > conformanceTimeout {
 			return nil, errors.New(l.translate("node: %s has not caught up; see Network, and run the test again later", node.Name))
 		}
 		select {
@@ -328,7 +329,7 @@ func (c *Console) runConformance(ctx context.Context, t *task, l locale, author 
 	if err != nil {
 		return nil, err
 	}
-	return report, os.WriteFile(c.reportFile(reporter), text, 0o600)
+	return report, os.WriteFile(c.conformanceReportPath(reporter), text, 0o600)
 }
 
 // conformanceView is the result of a conformance test.
@@ -339,10 +340,10 @@ type conformanceView struct {
 }
 
 func (c *Console) conformancePage(v *visit) error {
-	report, err := resultOf[*client.Conformance](c, v, "task", "Conformance test")
+	report, err := taskResult[*client.Conformance](c, v, "task", "Conformance test")
 	if report == nil || err != nil {
 		return err
 	}
 	reporter := v.PathValue("reporter")
-	return v.show(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{report, reporter, c.reportFile(reporter)})
+	return v.show(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{report, reporter, c.conformanceReportPath(reporter)})
 }

@@ -12,25 +12,24 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// maxListed is the largest number of institutions that a form shows as a list. If there are more, a
-// person types a part of a name, and the browser suggests institutions.
-const maxListed = 20
+// maxDropdownSize is the most institutions that a form offers in a drop-down list. Beyond that, the form
+// has a text input with autocompletion.
+const maxDropdownSize = 20
 
-// institutionChoice is an institution that a person can choose in a form.
+// institutionChoice is an institution that the user can select in a form.
 type institutionChoice struct {
-	Value string // value of the field: the name or the reporting id
+	Value string // the form value: a name or a reporter id
 	Name  string
-	Other string // codes of the institution, and its names in other languages
+	Other string // aliases: codes and names in other languages
 }
 
-// nameSeparator separates the other names of an institution.
+// nameSeparator separates the aliases in institutionChoice.Other.
 const nameSeparator = " · "
 
-// IsTyped reports whether the field is for typing, because there are too many institutions for a
-// list.
-func (f field) IsTyped() bool { return len(f.Institutions) > maxListed }
+// IsTyped reports whether the field is a text input rather than a drop-down list.
+func (f field) IsTyped() bool { return len(f.Institutions) > maxDropdownSize }
 
-// Typed is the name of the chosen institution, or else the text that a person has typed.
+// Typed returns the name of the selected institution, or the raw input if it matches none.
 func (f field) Typed() string {
 	if index := slices.IndexFunc(f.Institutions, func(i institutionChoice) bool { return i.Value == f.Value }); index >= 0 {
 		return f.Institutions[index].Name
@@ -38,43 +37,42 @@ func (f field) Typed() string {
 	return f.Value
 }
 
-// addOtherNames adds to each institution its other names in the directory of institution codes. It
-// does nothing for a short list, because a person then chooses from the list and types no name.
-func (v *visit) addOtherNames(list []institutionChoice) {
-	if len(list) <= maxListed {
+// addAliases adds aliases from the directory of institution codes. Aliases matter only for typed
+// input, so it does nothing for a short list.
+func (v *visit) addAliases(choices []institutionChoice) {
+	if len(choices) <= maxDropdownSize {
 		return
 	}
 	directory, err := v.console.node.InstitutionCodes(v.Context())
-	if err != nil { // without the directory, a person can still choose by name
+	if err != nil { // the main names still work
 		return
 	}
-	names := make([]string, len(list))
-	for i := range list {
-		names[i] = list[i].Name
+	names := make([]string, len(choices))
+	for i := range choices {
+		names[i] = choices[i].Name
 	}
-	otherNames := client.OtherInstitutionNames(directory, names)
-	for i := range list {
-		institutionNames := otherNames[list[i].Name]
-		if list[i].Other != "" {
-			institutionNames = append(institutionNames, list[i].Other)
+	aliasesByName := client.OtherInstitutionNames(directory, names)
+	for i := range choices {
+		aliases := aliasesByName[choices[i].Name]
+		if choices[i].Other != "" {
+			aliases = append(aliases, choices[i].Other)
 		}
-		list[i].Other = strings.Join(institutionNames, nameSeparator)
+		choices[i].Other = strings.Join(aliases, nameSeparator)
 	}
 }
 
-// findChosen returns the value of the institution that a person has chosen or typed. A part of a
-// name is enough, if no other institution has this part in a name. The error begins with the name
-// of the field.
-func findChosen(fieldName string, list []institutionChoice, typed string) (string, error) {
-	if len(list) <= maxListed { // it was chosen from a list
+// resolveInstitution resolves the user's input to the Value of one institution. An unambiguous part of a
+// name is enough. Errors start with fieldName.
+func resolveInstitution(fieldName string, choices []institutionChoice, typed string) (string, error) {
+	if len(choices) <= maxDropdownSize { // a drop-down list submits the exact value
 		return typed, nil
 	}
 	if typed = strings.TrimSpace(typed); typed == "" {
 		return "", nil
 	}
-	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) } // input methods can type full-width letters
+	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) } // Chinese input methods produce full-width letters
 	var fullMatches, partialMatches []institutionChoice
-	for _, institution := range list {
+	for _, institution := range choices {
 		names := append(strings.Split(normalize(institution.Other), nameSeparator), normalize(institution.Name))
 		switch {
 		case institution.Value == typed:
@@ -98,16 +96,17 @@ func findChosen(fieldName string, list []institutionChoice, typed string) (strin
 	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; say which one, such as %q or %q", fieldName, len(matches), typed, matches[0].Name, matches[1].Name)
 }
 
-// partners returns the partners of this institution. The node has to count all holds and warnings
-// for this list, so partners reads it only once for a page.
-func (v *visit) partners() (list []*apiv1.Partner, err error) {
-	if v.partnersRead == nil {
-		v.partnersRead, err = v.console.node.Partners(v.Context())
+// partners returns the institutions with which this one can exchange holds and warnings. The list
+// is expensive for the node to compute, so it is cached for the request.
+func (v *visit) partners() (partners []*apiv1.Partner, err error) {
+	if v.cachedPartners == nil {
+		v.cachedPartners, err = v.console.node.Partners(v.Context())
 	}
-	return v.partnersRead, err
+	return v.cachedPartners, err
 }
 
-// departureText returns a warning if a partner is suspended or has left, and otherwise an empty text.
+// departureText returns a warning if the named partner is suspended or has left the network, and ""
+// otherwise.
 func (v *visit) departureText(name string) (string, error) {
 	partners, err := v.partners()
 	for _, p := range partners {
@@ -118,51 +117,50 @@ func (v *visit) departureText(name string) (string, error) {
 	return "", err
 }
 
-// partnerChoices returns the partners that a form offers. A short list also has the partner that is
-// already chosen, even if it has left the network.
+// partnerChoices returns the partners to offer in a form. A drop-down list always includes chosen,
+// even if that partner has left the network.
 func (v *visit) partnerChoices(chosen string) ([]institutionChoice, error) {
 	partners, err := v.partners()
-	var list []institutionChoice
+	var choices []institutionChoice
 	for _, p := range partners {
-		list = append(list, institutionChoice{Value: p.Institution, Name: p.Institution})
+		choices = append(choices, institutionChoice{Value: p.Institution, Name: p.Institution})
 	}
-	if chosen != "" && len(list) <= maxListed && !slices.ContainsFunc(list, func(c institutionChoice) bool { return c.Value == chosen }) {
-		list = append(list, institutionChoice{Value: chosen, Name: chosen})
+	if chosen != "" && len(choices) <= maxDropdownSize && !slices.ContainsFunc(choices, func(c institutionChoice) bool { return c.Value == chosen }) {
+		choices = append(choices, institutionChoice{Value: chosen, Name: chosen})
 	}
-	v.addOtherNames(list)
-	return list, err
+	v.addAliases(choices)
+	return choices, err
 }
 
-// readPartner finds the partner for the text that a person has typed, and puts its name into the
-// form.
-func (v *visit) readPartner(form url.Values) error {
+// resolvePartner replaces the typed "partner" value in form with the partner's exact name.
+func (v *visit) resolvePartner(form url.Values) error {
 	if form.Get("partner") == "" {
 		return nil
 	}
-	list, err := v.partnerChoices("")
+	choices, err := v.partnerChoices("")
 	if err != nil {
 		return err
 	}
-	value, err := findChosen("partner", list, form.Get("partner"))
+	value, err := resolveInstitution("partner", choices, form.Get("partner"))
 	if err == nil {
 		form.Set("partner", value)
 	}
 	return err
 }
 
-// reporterChoices returns the institutions with their reporting ids. An institution whose name
-// differs on pages in the other language also has that name.
-func (v *visit) reporterChoices(reporterNames names) ([]institutionChoice, error) {
-	namesInOther, err := v.console.namesOf(&visit{Request: v.Request, console: v.console, locale: v.other()})
-	var list []institutionChoice
+// reporterChoices returns a choice for each reporter id. If an institution's name differs in the
+// other language, that name becomes an alias.
+func (v *visit) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
+	otherLanguageNames, err := v.console.loadNames(&visit{Request: v.Request, console: v.console, locale: v.other()})
+	var choices []institutionChoice
 	for reporter, name := range reporterNames {
 		institution := institutionChoice{Value: reporter, Name: name}
-		if otherName := namesInOther.nameOf(reporter); otherName != name {
+		if otherName := otherLanguageNames.displayName(reporter); otherName != name {
 			institution.Other = otherName
 		}
-		list = append(list, institution)
+		choices = append(choices, institution)
 	}
-	slices.SortFunc(list, func(a, b institutionChoice) int { return strings.Compare(a.Name+a.Value, b.Name+b.Value) })
-	v.addOtherNames(list)
-	return list, err
+	slices.SortFunc(choices, func(a, b institutionChoice) int { return strings.Compare(a.Name+a.Value, b.Name+b.Value) })
+	v.addAliases(choices)
+	return choices, err
 }

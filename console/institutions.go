@@ -13,13 +13,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// institutionRows is the number of institutions on a page.
-const institutionRows = 50
+// institutionsPerPage is the page size of the list of institutions.
+const institutionsPerPage = 50
 
-// institutionsView lists the institutions by their stage of admission.
+// institutionsView lists the institutions, grouped by admission stage.
 type institutionsView struct {
 	Stages []stageView
-	Chosen string // the only stage that is shown; empty for all stages
+	Chosen string // stage filter; empty shows all stages
 	Sheet  string
 	pager
 }
@@ -28,22 +28,23 @@ type institutionsView struct {
 type stageView struct {
 	Stage, Title string
 	Count        int
-	Rows         []institutionRow // its institutions on this page
+	Rows         []institutionRow // only the rows on the current page
 }
 
 type institutionRow struct {
 	*apiv1.Institution
 	Name    string
 	Missing string // what the institution needs for its next stage
-	Correct string // its precision in percent, or "–" if it has no reports
+	Correct string // reporting accuracy in percent; "–" without reports
 	Nodes   []nodeView
 }
 
-// stagesInOrder has the stages in the order of an admission, followed by the stages after live.
+// stagesInOrder lists the admission stages in order, followed by the stages that can come after
+// going live.
 var stagesInOrder = []risk.Stage{risk.StageApplied, risk.StageVetted, risk.StageSandbox, risk.StageShadow, risk.StageSigned, risk.StageLive,
 	risk.StageQuarantined, risk.StageSuspended, risk.StageExited}
 
-// stageTitle returns the name that payment institutions use for a stage.
+// stageTitle returns the industry's name for a stage.
 func (l locale) stageTitle(stage risk.Stage) string {
 	switch stage {
 	case risk.StageApplied:
@@ -62,14 +63,13 @@ func (l locale) stageTitle(stage risk.Stage) string {
 	return l.word(stage.String())
 }
 
-// missingConditions returns a text about the conditions that an institution does not meet yet for
-// its next stage. If named is false, openings.txt does not have its name, and its nodes cannot be
-// found.
-func (l locale) missingConditions(institution *apiv1.Institution, named bool, nodes []nodeView) string {
+// missingConditions describes what an institution still needs for its next stage. hasName is false
+// if openings.txt lacks the institution's name, in which case its nodes cannot be identified.
+func (l locale) missingConditions(institution *apiv1.Institution, hasName bool, nodes []nodeView) string {
 	stage, _ := risk.ParseStage(institution.Stage)
 	nodeProblem := ""
 	switch {
-	case !named:
+	case !hasName:
 		nodeProblem = l.translate("Its name is not in openings.txt, so its node is not known.")
 	case len(nodes) == 0:
 		nodeProblem = l.translate("It has no node yet. Have one invited (risknet node invite).")
@@ -97,25 +97,26 @@ func (l locale) missingConditions(institution *apiv1.Institution, named bool, no
 	return ""
 }
 
-// readInstitutions returns all institutions but the hub, sorted by stage and then by name.
+// readInstitutions returns all institutions except the hub, sorted by stage and then by name.
 func (c *Console) readInstitutions(v *visit) ([]institutionRow, error) {
 	rows, err := c.readAllInstitutions(v)
 	return slices.DeleteFunc(rows, institutionRow.IsHub), err
 }
 
-// IsHub reports whether the row is the hub's. The hub reports listings, but was never admitted.
+// IsHub reports whether the row describes the hub, which reports listings but never went through
+// admission.
 func (r institutionRow) IsHub() bool { return r.Role == risk.RoleHub.String() }
 
 func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
-	list, err := c.node.Institutions(v.Context())
+	institutions, err := c.node.Institutions(v.Context())
 	if err != nil {
 		return nil, err
 	}
-	names, err := c.namesOf(v)
+	names, err := c.loadNames(v)
 	if err != nil {
 		return nil, err
 	}
-	openings, err := client.LoadOpenings(c.openings)
+	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
 		return nil, err
 	}
@@ -123,35 +124,35 @@ func (c *Console) readAllInstitutions(v *visit) ([]institutionRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	byName := map[string][]*apiv1.StatusRow{}
+	nodesByInstitution := map[string][]*apiv1.StatusRow{}
 	for _, node := range status {
-		byName[node.Institution] = append(byName[node.Institution], node)
+		nodesByInstitution[node.Institution] = append(nodesByInstitution[node.Institution], node)
 	}
 	var rows []institutionRow
-	for _, institution := range list {
+	for _, institution := range institutions {
 		name := client.NameOf(openings, institution)
-		row := institutionRow{Institution: institution, Name: names.nameOf(institution.Reporter), Correct: "–"}
+		row := institutionRow{Institution: institution, Name: names.displayName(institution.Reporter), Correct: "–"}
 		if institution.Reported > 0 {
-			row.Correct = percent(institution.Precision)
+			row.Correct = formatPerMille(institution.Precision)
 		}
 		if name != "" {
-			row.Nodes = newNodeViews(byName[name], v.now())
+			row.Nodes = newNodeViews(nodesByInstitution[name], v.now())
 		}
 		row.Missing = v.missingConditions(institution, name != "", row.Nodes)
 		rows = append(rows, row)
 	}
-	order := func(r institutionRow) int {
+	stageIndex := func(r institutionRow) int {
 		stage, _ := risk.ParseStage(r.Stage)
 		return slices.Index(stagesInOrder, stage)
 	}
 	slices.SortFunc(rows, func(a, b institutionRow) int {
-		return cmp.Or(cmp.Compare(order(a), order(b)), strings.Compare(a.Name, b.Name), strings.Compare(a.Reporter, b.Reporter))
+		return cmp.Or(cmp.Compare(stageIndex(a), stageIndex(b)), strings.Compare(a.Name, b.Name), strings.Compare(a.Reporter, b.Reporter))
 	})
 	return rows, nil
 }
 
-// percent writes a share in thousandths as percent, such as 83.3%.
-func percent(mille uint32) string { return fmt.Sprintf("%d.%d%%", mille/10, mille%10) }
+// formatPerMille formats thousandths as a percentage, such as "83.3%".
+func formatPerMille(perMille uint32) string { return fmt.Sprintf("%d.%d%%", perMille/10, perMille%10) }
 
 func (c *Console) institutionsPage(v *visit) error {
 	rows, err := c.readInstitutions(v)
@@ -167,7 +168,7 @@ func (c *Console) institutionsPage(v *visit) error {
 	if page.Chosen != "" {
 		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.Chosen })
 	}
-	if page.pager, err = v.newPager("institutions", len(rows), institutionRows); err != nil {
+	if page.pager, err = v.newPager("institutions", len(rows), institutionsPerPage); err != nil {
 		return err
 	}
 	for _, stage := range stagesInOrder {
@@ -182,21 +183,21 @@ func (c *Console) institutionsPage(v *visit) error {
 		}
 	}
 	query.Del("page")
-	page.Sheet = address("institutions.csv", query)
-	return v.show(http.StatusOK, "institutions.html", "Institutions", address("institutions", v.URL.Query()), page)
+	page.Sheet = pageURL("institutions.csv", query)
+	return v.show(http.StatusOK, "institutions.html", "Institutions", pageURL("institutions", v.URL.Query()), page)
 }
 
-func (c *Console) institutionsSheet(v *visit) error {
+func (c *Console) institutionsCSV(v *visit) error {
 	rows, err := c.readInstitutions(v)
 	if err != nil {
 		return err
 	}
-	chosen := v.URL.Query().Get("stage")
-	sheet := [][]string{{v.translate("Institution"), v.translate("Reporting id"), v.translate("Institution's role"), v.translate("Stage"), v.translate("Missing for the next stage"), v.translate("Reports"), v.translate("Lifted as an error"), v.translate("Weight of its reports")}}
+	stageFilter := v.URL.Query().Get("stage")
+	table := [][]string{{v.translate("Institution"), v.translate("Reporting id"), v.translate("Institution's role"), v.translate("Stage"), v.translate("Missing for the next stage"), v.translate("Reports"), v.translate("Lifted as an error"), v.translate("Weight of its reports")}}
 	for _, r := range rows {
-		if chosen == "" || r.Stage == chosen {
-			sheet = append(sheet, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Missing, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Correct})
+		if stageFilter == "" || r.Stage == stageFilter {
+			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Missing, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Correct})
 		}
 	}
-	return v.sendSheet("institutions", sheet)
+	return v.sendCSV("institutions", table)
 }

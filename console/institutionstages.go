@@ -2,20 +2,20 @@ package console
 
 import "github.com/risknet/risknet/risk"
 
-// stageStep is one of the stages from the application to live.
+// stageStep is one step of an institution's admission, from applying to going live.
 type stageStep struct {
 	Title     string
-	Now, Next bool // it is the present stage, or a later one
+	Now, Next bool // the current stage; a future stage
 }
 
-// stepsOf returns all stages up to live, and marks the present one. It returns nil if the
-// institution is in a stage after live, such as suspended.
-func (l locale) stepsOf(at risk.Stage) (steps []stageStep) {
-	if at > risk.StageLive {
+// admissionSteps returns the admission steps and marks the current one. It returns nil for stages that
+// come after going live, such as suspended.
+func (l locale) admissionSteps(current risk.Stage) (steps []stageStep) {
+	if current > risk.StageLive {
 		return nil
 	}
 	for stage := risk.StageApplied; stage <= risk.StageLive; stage++ {
-		steps = append(steps, stageStep{l.stageTitle(stage), stage == at, stage > at})
+		steps = append(steps, stageStep{l.stageTitle(stage), stage == current, stage > current})
 	}
 	return steps
 }

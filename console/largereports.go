@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// minLargeReport is the smallest number of new listings for which a report is compared with
-	// earlier reports of its institution.
+	// minLargeReport is the number of new listings at which a report counts as large. Only large
+	// reports are compared with earlier ones.
 	minLargeReport = 50
-	// maxComparedReports is the largest number of earlier reports that are read for the comparison.
+	// maxComparedReports limits how many earlier reports are read for the comparison.
 	maxComparedReports = 100
 )
 
-// createdListings returns the number of listings that an entry has created.
+// createdListings returns the number of listings that a ledger entry created.
 func createdListings(line *audit.Line) int {
 	if line.Kind != risk.KindListings.String() {
 		return 0
@@ -26,42 +26,42 @@ func createdListings(line *audit.Line) int {
 	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedBeside.String()]
 }
 
-func isLarge(line *audit.Line) bool { return createdListings(line) >= minLargeReport }
+func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReport }
 
-// readEarlier reads earlier reports for the comparison in largeReports. It reads nothing if all of
-// the newest reports are small.
-func (n *newestEntries) readEarlier(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, rest audit.Span) {
-	if !slices.ContainsFunc(n.lines, isLarge) || rest.Until == 0 {
+// readEarlier loads the older reports that largeReports compares against. It does nothing if no
+// recent report is large.
+func (n *newestEntries) readEarlier(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, unreadSpan audit.Span) {
+	if !slices.ContainsFunc(n.lines, isLargeReport) || unreadSpan.Until == 0 {
 		return
 	}
-	// After an error, there are fewer reports to compare with.
-	if lines, _, err := ledger.Back(ctx, checkpoint, rest, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
+	// An error only leaves fewer reports to compare against.
+	if lines, _, err := ledger.Back(ctx, checkpoint, unreadSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.earlier = append(n.earlier, lines...)
 	}
 }
 
-// largeReports names the entries with more than twice as many listings as any earlier report of the
-// same institution.
-func (v *visit) largeReports(newest *newestEntries, reporterNames names) (parts []newsPart) {
-	all := slices.Concat(newest.lines, newest.earlier)
+// largeReports describes each recent report that is more than twice as large as any earlier report
+// by the same institution.
+func (v *visit) largeReports(newest *newestEntries, reporterNames nameMap) (parts []newsPart) {
+	lines := slices.Concat(newest.lines, newest.earlier)
 	for i, line := range newest.lines {
-		if !isLarge(line) {
+		if !isLargeReport(line) {
 			continue
 		}
-		usual, n := 0, createdListings(line) // usual is the largest earlier report
-		for _, earlierLine := range all[i+1:] {
+		maxEarlier, count := 0, createdListings(line)
+		for _, earlierLine := range lines[i+1:] {
 			if earlierLine.Author == line.Author {
-				usual = max(usual, createdListings(earlierLine))
+				maxEarlier = max(maxEarlier, createdListings(earlierLine))
 			}
 		}
-		if n <= 2*usual {
+		if count <= 2*maxEarlier {
 			continue
 		}
-		comparison := fmt.Sprintf(v.either("usually at most %s", "平时至多 %s 条"), explain.Many(usual))
-		if usual == 0 {
+		comparison := fmt.Sprintf(v.either("usually at most %s", "平时至多 %s 条"), explain.Many(maxEarlier))
+		if maxEarlier == 0 {
 			comparison = v.either("no earlier report to compare with", "此前无报送可供比较")
 		}
-		text := fmt.Sprintf(v.either("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), v.spaceBeforeChinese(reporterNames.nameOf(line.Author.String())), explain.Many(n), comparison)
+		text := fmt.Sprintf(v.either("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), v.spaceBeforeChinese(reporterNames.displayName(line.Author.String())), explain.Many(count), comparison)
 		parts = append(parts, newsPart{Text: text, Link: v.link(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - maxNamedInstitutions; unnamedCount > 0 {

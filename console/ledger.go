@@ -17,35 +17,34 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// pageLeaves is the largest number of leaves (entries) of the ledger that are searched for the
-// entries of one page, and sheetLeaves for the entries of a CSV file.
-const pageLeaves, sheetLeaves = 1 << 14, 1 << 17
+// maxScannedPerPage and maxScannedPerCSV limit how many ledger entries are scanned for one page and for one CSV
+// file.
+const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
 type ledgerView struct {
 	Form           []field
-	Who            field // to choose an institution
+	Who            field // institution filter
 	What           []commandGroup
-	Fault          *fault
+	Fault          *errorView
 	Rows           []ledgerRow
 	Size           uint64
-	New            uint64 // number of entries that are not verified yet
+	New            uint64 // number of entries not verified yet
 	Days           *chart
-	Whole          bool   // the chart has all entries of its days
-	OldestSearched uint64 // oldest entry that was searched, if there are older ones
-	Next           string // address of the next page; empty for none
-	Sheet          string // address of the same entries as a file
+	Whole          bool   // the chart is complete
+	OldestSearched uint64 // where the scan stopped, if older entries remain
+	Next           string // URL of the next page, or empty
+	Sheet          string // URL of the CSV export
 }
 
-// entryRow is one entry in words.
+// entryRow describes one ledger entry in plain words.
 type entryRow struct {
 	Entry                     uint64
 	AtMS                      int64
 	What, Author, Result, Why string
 }
 
-// HasFilter reports whether a field of the search has a value. Otherwise, the page folds these
-// fields away.
+// HasFilter reports whether any search field is set. If none is, the page collapses the form.
 func (p *ledgerView) HasFilter() bool {
 	return slices.ContainsFunc(p.Form, func(f field) bool { return f.Value != "" })
 }
@@ -54,7 +53,7 @@ func (p *ledgerView) HasFilter() bool {
 type ledgerRow struct {
 	entryRow
 	Refused  bool
-	Verified int64 // time of the verification; only in the newest verified row
+	Verified int64 // verification time; set in the newest verified row
 }
 
 func ledgerForm() []field {
@@ -66,21 +65,22 @@ func ledgerForm() []field {
 	}
 }
 
-// ledgerSearch are the parameters of a search.
+// ledgerSearch holds the parameters of a search.
 type ledgerSearch struct {
 	filter   audit.Filter
-	group    *commandGroup // nil if the search is for a single kind, or for all
-	from, to int64         // period in Unix ms; 0 if it is open
-	before   uint64        // finds only entries older than this one; 0 for all
+	group    *commandGroup // nil unless filtering by a group of command kinds
+	from, to int64         // in Unix ms; 0 means unbounded
+	before   uint64        // exclusive upper bound on the entry number, or 0
 }
 
-// parseLedgerSearch reads a search from the address, and returns the form with its values.
+// parseLedgerSearch parses a search from query. It also returns the form filled with the parsed
+// values.
 func parseLedgerSearch(query url.Values) (search ledgerSearch, form []field, err error) {
 	form = ledgerForm()
-	var faults []error
-	addFault := func(name string, err error) {
+	var errs []error
+	addError := func(name string, err error) {
 		if err != nil {
-			faults = append(faults, fmt.Errorf("%s: %w", name, err))
+			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}
 	}
 	for i := range form {
@@ -89,43 +89,43 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []field, err
 			continue
 		}
 		millis, day, err := client.ParseLocalTime(f.Value)
-		addFault(f.Name, err)
+		addError(f.Name, err)
 		if err != nil {
 			continue
 		}
-		at := time.UnixMilli(millis)
+		t := time.UnixMilli(millis)
 		if f.Name == "from" {
 			search.from = millis
 		} else {
 			if day != "" { // the search includes the whole day
-				at = at.AddDate(0, 0, 1)
+				t = t.AddDate(0, 0, 1)
 			}
-			search.to = at.UnixMilli()
+			search.to = t.UnixMilli()
 		}
-		f.Value = at.Format(inputTime)
+		f.Value = t.Format(inputTimeLayout)
 	}
 	if search.from != 0 && search.to != 0 && search.to <= search.from {
-		addFault("to", errors.New("is not after the beginning; exchange them"))
+		addError("to", errors.New("is not after the beginning; exchange them"))
 	}
 	search.filter = audit.Filter{Kind: query.Get("kind"), Refused: query.Get("result") == "refused", Accepted: query.Get("result") == "accepted"}
-	if search.group = commandGroupOf(search.filter.Kind); search.group != nil {
+	if search.group = findCommandGroup(search.filter.Kind); search.group != nil {
 		search.filter.Kind = ""
 	}
 	if text := query.Get("institution"); text != "" {
 		search.filter.Author, err = risk.ParseID(text)
-		addFault("institution", err)
+		addError("institution", err)
 	}
 	search.filter.Listing, err = parseListingID(query.Get("listing"))
-	addFault("listing", err)
+	addError("listing", err)
 	if text := query.Get("before"); text != "" {
 		search.before, err = strconv.ParseUint(text, 10, 64)
-		addFault("before", err)
+		addError("before", err)
 	}
-	return search, form, errors.Join(faults...)
+	return search, form, errors.Join(errs...)
 }
 
-// normalizeQuery returns the parameters of a search for an address that others can open. It drops
-// empty values and adds the time zone to times.
+// normalizeQuery makes a search query suitable for sharing. It drops empty values and adds the time
+// zone to times.
 func normalizeQuery(query url.Values) url.Values {
 	out := url.Values{}
 	for name := range query {
@@ -142,8 +142,8 @@ func normalizeQuery(query url.Values) url.Values {
 	return out
 }
 
-// read returns the entries that match, and the span of older entries that were not searched.
-func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Signed, maxLines, maxLeaves int) (lines []*audit.Line, rest audit.Span, err error) {
+// read returns the matching entries and the span of older entries that it did not scan.
+func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Signed, maxLines, maxLeaves int) (lines []*audit.Line, unreadSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
 		if span.Until, err = ledger.SizeAt(v.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {
@@ -156,7 +156,7 @@ func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Sign
 		}
 	}
 	if listing := s.filter.Listing; listing != (risk.ListingID{}) {
-		span.From = max(span.From, listing.Leaf) // no earlier entry is about the listing
+		span.From = max(span.From, listing.Leaf) // the listing was created by that entry
 	}
 	if s.before != 0 {
 		span.Until = min(span.Until, s.before)
@@ -167,12 +167,12 @@ func (s *ledgerSearch) read(v *visit, ledger auditLedger, checkpoint *audit.Sign
 	return ledger.Back(v.Context(), checkpoint, span, s.filter, maxLines, maxLeaves)
 }
 
-func (d *auditDesk) ledgerPage(v *visit) error {
+func (h *auditHandlers) ledgerPage(v *visit) error {
 	query := v.URL.Query()
 	if normalized := normalizeQuery(query); normalized.Encode() != query.Encode() {
-		return v.redirect(address("ledger", normalized))
+		return v.redirect(pageURL("ledger", normalized))
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return err
 	}
@@ -180,56 +180,56 @@ func (d *auditDesk) ledgerPage(v *visit) error {
 	if page.Who.Institutions, err = v.reporterChoices(reporterNames); err != nil {
 		return err
 	}
-	chosen, chooseErr := findChosen("institution", page.Who.Institutions, page.Who.Value)
-	if chooseErr != nil {
+	reporter, resolveErr := resolveInstitution("institution", page.Who.Institutions, page.Who.Value)
+	if resolveErr != nil {
 		query.Del("institution")
-	} else if chosen != page.Who.Value {
-		query.Set("institution", chosen)
-		return v.redirect(address("ledger", query))
+	} else if reporter != page.Who.Value {
+		query.Set("institution", reporter)
+		return v.redirect(pageURL("ledger", query))
 	}
 	search, form, err := parseLedgerSearch(query)
 	page.Form = form
-	if err = errors.Join(chooseErr, err); err != nil {
-		page.Fault = v.faultOf(err)
+	if err = errors.Join(resolveErr, err); err != nil {
+		page.Fault = v.explainError(err)
 		return v.show(http.StatusBadRequest, "ledger.html", "Ledger", "", page)
 	}
-	ledger, err := d.openLedger()
+	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
 	defer ledger.Close()
-	since := d.startCountingDays() // entriesByDay waits for the result
+	since := h.startCountingDays() // entriesByDay waits for the result
 	checkpoint, err := ledger.Checkpoint(v.Context())
 	if err != nil {
 		return err
 	}
-	lines, rest, err := search.read(v, ledger, checkpoint, pageRows, pageLeaves)
+	lines, unreadSpan, err := search.read(v, ledger, checkpoint, rowsPerPage, maxScannedPerPage)
 	if err != nil {
 		return err
 	}
 	for _, line := range lines {
-		page.Rows = append(page.Rows, ledgerRow{entryRow: v.entryRowOf(line, reporterNames), Refused: line.Refusal != ""})
+		page.Rows = append(page.Rows, ledgerRow{entryRow: v.newEntryRow(line, reporterNames), Refused: line.Refusal != ""})
 	}
-	page.New = d.markVerified(page.Rows, checkpoint.Size)
-	page.Days, page.Whole = d.entriesByDay(v, since, checkpoint.Size)
-	pageAddress := address("ledger", query)
+	page.New = h.markVerified(page.Rows, checkpoint.Size)
+	page.Days, page.Whole = h.entriesByDay(v, since, checkpoint.Size)
+	sharedURL := pageURL("ledger", query)
 	query.Del("before")
-	page.Size, page.Sheet = checkpoint.Size, address("ledger.csv", query)
-	if rest.From < rest.Until {
-		page.OldestSearched = rest.Until
-		query.Set("before", strconv.FormatUint(rest.Until, 10))
-		page.Next = address("ledger", query)
+	page.Size, page.Sheet = checkpoint.Size, pageURL("ledger.csv", query)
+	if unreadSpan.From < unreadSpan.Until {
+		page.OldestSearched = unreadSpan.Until
+		query.Set("before", strconv.FormatUint(unreadSpan.Until, 10))
+		page.Next = pageURL("ledger", query)
 	}
-	return v.show(http.StatusOK, "ledger.html", "Ledger", pageAddress, page)
+	return v.show(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
 }
 
-// markVerified marks the newest row that this machine has verified. It returns the number of
-// entries in the ledger that this machine has not verified yet.
-func (d *auditDesk) markVerified(rows []ledgerRow, size uint64) (unverified uint64) {
-	if d.resultsDir == "" {
+// markVerified marks the newest row that was verified on this machine. It returns the number of
+// ledger entries not verified yet.
+func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified uint64) {
+	if h.resultsDir == "" {
 		return 0
 	}
-	lastReport, err := lastVerified(d.resultsDir)
+	lastReport, err := loadLastReport(h.resultsDir)
 	if err != nil {
 		return size
 	}
@@ -242,60 +242,60 @@ func (d *auditDesk) markVerified(rows []ledgerRow, size uint64) (unverified uint
 	return unverified
 }
 
-// startCountingDays starts to count the entries of the last 30 days, unless they are being counted.
-// It returns the beginning of the first day.
-func (d *auditDesk) startCountingDays() (since int64) {
-	since = dayOf(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli()
-	d.days.startReading(d.tasks.context, d.tasks.running.Go, since, d.ledger)
+// startCountingDays starts counting the entries of the last 30 days in the background. It returns
+// the start of the first day.
+func (h *auditHandlers) startCountingDays() (since int64) {
+	since = startOfDay(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli()
+	h.days.startReading(h.tasks.context, h.tasks.running.Go, since, h.newLeafReader)
 	return since
 }
 
-// entriesByDay returns a chart of the ledger's entries since the day that startCountingDays has
-// returned. If isComplete is false, the ledger is still being read and the chart lacks some
-// entries. It does not wait while the past of a long ledger is counted, because people open the
-// page for its rows.
-func (d *auditDesk) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
-	today, counts := dayOf(wallclock.Now()), d.days.waitForCounts(since, 0)
+// entriesByDay returns a chart of ledger entries per day. since is the result of startCountingDays.
+// isComplete is false while counting is still under way. The rows matter more than the chart, so it
+// does not wait for the first count of a long ledger.
+func (h *auditHandlers) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
+	today, counts := startOfDay(wallclock.Now()), h.days.waitForCounts(since, 0)
 	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {
-		counts = d.days.waitForCounts(since, briefWait)
+		counts = h.days.waitForCounts(since, briefWait)
 	}
 	result = &chart{Label: v.either("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
 	for i := range shownDays {
 		day := today.AddDate(0, 0, i-shownDays+1)
 		dayCount := counts.days[day.UnixMilli()]
-		below := ""
+		label := ""
 		if i%7 == 0 {
-			below = day.Format(v.either("2 Jan", "1/2"))
+			label = day.Format(v.either("2 Jan", "1/2"))
 		}
-		result.Columns = append(result.Columns, column{Below: below, Title: fmt.Sprintf(v.either("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), v.day(day, today), dayCount.Accepted, dayCount.Refused),
+		result.Columns = append(result.Columns, column{Below: label, Title: fmt.Sprintf(v.either("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), v.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
 			Parts: []part{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
 	}
 	return result, counts.hasOldest && counts.hasNewest || counts.err != nil
 }
 
-// hexID matches reporting ids in a text.
+// hexID matches a reporter id.
 var hexID = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
 
-// replaceIDs replaces the reporting ids in a text with names.
-func (n names) replaceIDs(text string) string { return hexID.ReplaceAllStringFunc(text, n.nameOf) }
-
-// entryRowOf describes a line of the ledger in the language of the page.
-func (l locale) entryRowOf(line *audit.Line, reporterNames names) entryRow {
-	what := l.commandText(line.Kind)
-	if about := l.formatPhrase(line.Said, reporterNames); about != "" {
-		what = l.translate("%s: %s", what, about)
-	}
-	why := line.Why
-	if line.Sealed {
-		why = strings.TrimPrefix(why+"; "+l.word("sealed"), "; ")
-	}
-	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), What: what, Author: reporterNames.nameOf(line.Author.String()),
-		Result: l.resultText(line), Why: why}
+// replaceIDs replaces the reporter ids in text with institution names.
+func (n nameMap) replaceIDs(text string) string {
+	return hexID.ReplaceAllStringFunc(text, n.displayName)
 }
 
-// formatPhrase formats a text of the ledger in the language of the page, with names in place of
-// reporting ids.
-func (l locale) formatPhrase(p audit.Phrase, reporterNames names) string {
+// newEntryRow describes a ledger entry in the page's language.
+func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
+	description := l.commandText(line.Kind)
+	if details := l.formatPhrase(line.Said, reporterNames); details != "" {
+		description = l.translate("%s: %s", description, details)
+	}
+	reason := line.Why
+	if line.Sealed {
+		reason = strings.TrimPrefix(reason+"; "+l.word("sealed"), "; ")
+	}
+	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), What: description, Author: reporterNames.displayName(line.Author.String()),
+		Result: l.resultText(line), Why: reason}
+}
+
+// formatPhrase formats p in the page's language, replacing reporter ids with institution names.
+func (l locale) formatPhrase(p audit.Phrase, reporterNames nameMap) string {
 	if p.Format == "" {
 		return ""
 	}
@@ -303,7 +303,7 @@ func (l locale) formatPhrase(p audit.Phrase, reporterNames names) string {
 	for i, arg := range p.Args {
 		switch a := arg.(type) {
 		case risk.ID:
-			args[i] = reporterNames.nameOf(a.String())
+			args[i] = reporterNames.displayName(a.String())
 		case risk.Stage:
 			args[i] = l.stageTitle(a)
 		case risk.Purpose:
@@ -332,16 +332,16 @@ func (l locale) resultText(line *audit.Line) string {
 	return strings.Join(parts, l.translate(", "))
 }
 
-func (d *auditDesk) ledgerSheet(v *visit) error {
+func (h *auditHandlers) ledgerCSV(v *visit) error {
 	search, _, err := parseLedgerSearch(v.URL.Query())
 	if err != nil {
 		return err
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return err
 	}
-	ledger, err := d.openLedger()
+	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
@@ -350,20 +350,20 @@ func (d *auditDesk) ledgerSheet(v *visit) error {
 	if err != nil {
 		return err
 	}
-	lines, rest, err := search.read(v, ledger, checkpoint, sheetRows, sheetLeaves)
+	lines, unreadSpan, err := search.read(v, ledger, checkpoint, maxCSVRows, maxScannedPerCSV)
 	if err != nil {
-		return err // a file with only some of the entries would look complete
+		return err // a partial file would look complete
 	}
-	sheet := [][]string{{v.translate("Entry"), v.translate("Time"), v.translate("Institution"), v.translate("Command"), v.translate("Result"), v.translate("Why"), v.translate("Command id")}}
+	table := [][]string{{v.translate("Entry"), v.translate("Time"), v.translate("Institution"), v.translate("Command"), v.translate("Result"), v.translate("Why"), v.translate("Command id")}}
 	for _, line := range lines {
-		r := v.entryRowOf(line, reporterNames)
-		sheet = append(sheet, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.What, r.Result, r.Why, line.Command.String()})
+		r := v.newEntryRow(line, reporterNames)
+		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.What, r.Result, r.Why, line.Command.String()})
 	}
 	name := "ledger"
-	if rest.From < rest.Until { // the name says that older entries are missing
-		name = fmt.Sprintf("ledger-from-entry-%d", rest.Until)
+	if unreadSpan.From < unreadSpan.Until { // flag the truncation in the file name
+		name = fmt.Sprintf("ledger-from-entry-%d", unreadSpan.Until)
 	}
-	return v.sendSheet(name, sheet)
+	return v.sendCSV(name, table)
 }
 
 // entryView is one entry with its details.
@@ -374,7 +374,7 @@ type entryView struct {
 	Items             []itemRow
 }
 
-// signerRow is a key that has signed an entry.
+// signerRow is a key that signed an entry.
 type signerRow struct{ Institution, Key string }
 
 type itemRow struct {
@@ -384,19 +384,19 @@ type itemRow struct {
 
 // entryPage shows an entry, such as ledger/41. It also serves the entry's items as ledger/41.csv,
 // and its proof as ledger/41.json.
-func (d *auditDesk) entryPage(v *visit) error {
+func (h *auditHandlers) entryPage(v *visit) error {
 	text := v.PathValue("entry")
-	digits, kind, _ := strings.Cut(text, ".")
+	digits, extension, _ := strings.Cut(text, ".")
 	index, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || kind != "" && kind != "csv" && kind != "json" {
+	if err != nil || extension != "" && extension != "csv" && extension != "json" {
 		return errNoPage
 	}
-	ledger, err := d.openLedger()
+	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
 	defer ledger.Close()
-	if kind == "json" {
+	if extension == "json" {
 		data, err := ledger.Prove(v.Context(), index)
 		if err != nil {
 			return err
@@ -411,29 +411,29 @@ func (d *auditDesk) entryPage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	items := v.itemsOf(line)
-	if kind == "csv" {
-		sheet := [][]string{{v.translate("Item"), v.translate("Result"), v.translate("Listing")}}
+	items := v.newItemRows(line)
+	if extension == "csv" {
+		table := [][]string{{v.translate("Item"), v.translate("Result"), v.translate("Listing")}}
 		for _, i := range items {
-			sheet = append(sheet, []string{strconv.Itoa(i.Item), i.Result, idCell(i.Listing)})
+			table = append(table, []string{strconv.Itoa(i.Item), i.Result, idCell(i.Listing)})
 		}
-		return v.sendSheet("entry-"+digits, sheet)
+		return v.sendCSV("entry-"+digits, table)
 	}
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return err
 	}
-	page := &entryView{entryRow: v.entryRowOf(line, reporterNames), Command: line.Command.String(), Proposer: d.nodeName(v, ledger, line.Proposer), Items: items}
+	page := &entryView{entryRow: v.newEntryRow(line, reporterNames), Command: line.Command.String(), Proposer: h.nodeName(v, ledger, line.Proposer), Items: items}
 	for _, s := range line.Signers {
-		page.Signers = append(page.Signers, signerRow{reporterNames.nameOf(s.Reporter.String()), s.Key.String()})
+		page.Signers = append(page.Signers, signerRow{reporterNames.displayName(s.Reporter.String()), s.Key.String()})
 	}
 	return v.show(http.StatusOK, "entry.html", "Entry of the ledger", "ledger/"+digits, page)
 }
 
-// nodeName returns the name of a node, or its id if the name is not known, for example because the
-// node has left.
-func (d *auditDesk) nodeName(v *visit, ledger auditLedger, id risk.ID) string {
-	nodes, _ := ledger.Nodes(v.Context()) // without the list of nodes, the id is shown
+// nodeName returns a node's name, or its id if the name is unknown, for example because the node
+// has left.
+func (h *auditHandlers) nodeName(v *visit, ledger auditLedger, id risk.ID) string {
+	nodes, _ := ledger.Nodes(v.Context()) // on error, fall back to the id
 	for _, n := range nodes {
 		if n.Id == id.String() {
 			return v.nodeText(namedNode{Name: n.Name, Institution: n.Institution})
@@ -442,7 +442,7 @@ func (d *auditDesk) nodeName(v *visit, ledger auditLedger, id risk.ID) string {
 	return id.String()
 }
 
-func (l locale) itemsOf(line *audit.Line) (rows []itemRow) {
+func (l locale) newItemRows(line *audit.Line) (rows []itemRow) {
 	for i, listing := range line.Listings() {
 		row := itemRow{Item: i, Result: l.word(line.Results[i].Status.String())}
 		if line.Results[i].Status == risk.Refused {

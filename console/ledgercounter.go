@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// leafReader reads the ledger for the page of today and for the search. [audit.Log] implements it.
+// leafReader reads ledger entries, called leaves. [audit.Log] implements it.
 type leafReader interface {
 	Checkpoint(ctx context.Context) (*audit.Signed, error)
 	Leaves(ctx context.Context, from, size uint64, visit func(first uint64, leaves [][]byte) error) error
@@ -21,52 +21,47 @@ type leafReader interface {
 }
 
 const (
-	// bundleLeaves is the number of leaves (entries of the ledger) that a node sends at a time.
+	// bundleLeaves is the number of leaves that a node sends in one bundle.
 	bundleLeaves = 256
-	// maxBundles is the largest number of bundles that are read in one step. Pages see new counts
-	// after each step.
+	// maxBundles limits the bundles read in one step. New counts become visible after each step.
 	maxBundles = 8
-	// maxBusyTime is the longest time for which the ledger should be read without a pause. A single
-	// bundle can take longer, because a large import has the outcomes of a hundred thousand
-	// listings.
+	// maxBusyTime is the target duration of one step. A single bundle can take longer, because a
+	// large import records the outcomes of a hundred thousand listings.
 	maxBusyTime = 100 * time.Millisecond
-	// maxListedEvents is the largest number of commands in each list of [ledgerCounts]. Further
-	// commands are only counted.
+	// maxListedEvents limits each event list in [ledgerCounts]. Further events are only counted.
 	maxListedEvents = 1000
 )
 
-// ledgerCounter counts the entries of the ledger since a given time. It reads backwards from the
-// newest leaf, because the newest entries matter most. The counts stay in memory, so that later
-// pages read only new leaves. If a page asks for another period, all counts begin again. It is safe
-// for concurrent use.
+// ledgerCounter counts the ledger entries since a given time. It reads backwards, because the
+// newest entries matter most. The counts are cached, so later calls read only new leaves. Asking
+// for a different start time resets the counts. It is safe for concurrent use.
 type ledgerCounter struct {
 	mu                       sync.Mutex
 	since                    int64
-	firstCounted, endCounted uint64 // the counted leaves: from firstCounted up to endCounted-1
+	firstCounted, endCounted uint64 // half-open range of the counted leaves
 	size                     uint64 // size of the ledger when last read; 0 until it is known
-	isComplete               bool   // all leaves of the period up to endCounted are counted
+	isComplete               bool   // the backward scan has reached since
 	counts                   ledgerCounts
-	err                      error         // error of the last reading
-	reading                  chan struct{} // closed when reading ends; nil if nothing is being read
+	err                      error         // result of the last read
+	reading                  chan struct{} // closed when the current read ends; nil if idle
 }
 
-// ledgerCounts has the counts of a range of leaves.
+// ledgerCounts summarizes a range of leaves.
 type ledgerCounts struct {
 	oldest, newest int64 // times of the oldest and the newest leaf
 	leaves         uint64
 	listings       map[listingKey]*listingCount
-	moves          []ledgerEvent        // applications, admissions and changes of stage
+	stageChanges   []ledgerEvent        // applications, admissions and changes of stage
 	rules          []ledgerEvent        // publications and changes of rule sets
 	products       []ledgerEvent        // the hub's decisions on products, and lists of products
-	decided        []ledgerEvent        // the hub's decisions on complaints
+	decisions      []ledgerEvent        // the hub's decisions on complaints
 	refused        []ledgerEvent        // commands that the network has refused
 	undone         []ledgerEvent        // imports that were taken back
-	leftOut        uint64               // number of events for which a list had no space
-	days           map[int64]dayEntries // entries of each day, by its beginning in Unix ms
+	droppedEvents  uint64               // events dropped because a list was full
+	days           map[int64]dayEntries // keyed by the start of the day in Unix ms
 	weeks          map[reporterWeek]weekReports
 }
 
-// dayEntries counts the entries of a day.
 type dayEntries struct{ Accepted, Refused uint64 }
 
 type listingKey struct {
@@ -76,10 +71,10 @@ type listingKey struct {
 
 type listingCount struct{ Created, Lifted, Refused uint64 }
 
-// ledgerEvent is a command that has its own row on a page, while listings are only counted.
+// ledgerEvent is a command that pages list individually rather than only count.
 type ledgerEvent struct {
 	leaf    uint64
-	at      int64
+	atMs    int64
 	author  risk.ID
 	params  risk.Params
 	refusal risk.Refusal
@@ -94,7 +89,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 	if c.days == nil {
 		c.days = map[int64]dayEntries{}
 	}
-	day := dayOf(time.UnixMilli(leaf.At)).UnixMilli()
+	day := startOfDay(time.UnixMilli(leaf.At)).UnixMilli()
 	if n := c.days[day]; leaf.Refusal == risk.Accepted {
 		c.days[day] = dayEntries{n.Accepted + 1, n.Refused}
 	} else {
@@ -106,7 +101,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 		return
 	}
 	if answers, ok := command.Params.(*risk.AnswerComplaints); ok && hasAcceptedDecision(answers, leaf.Outcomes) {
-		c.addEvent(&c.decided, event)
+		c.addEvent(&c.decisions, event)
 	}
 	switch command.Params.(type) {
 	case *risk.Listings, *risk.AnswerComplaints: // answers to complaints can end listings, too
@@ -115,7 +110,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 		c.addListings(leaf, command)
 		c.addEvent(&c.undone, event)
 	case *risk.Admit, *risk.Apply, *risk.Advance, *risk.SetPurposes:
-		c.addEvent(&c.moves, event)
+		c.addEvent(&c.stageChanges, event)
 	case *risk.PublishRules, *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
 		c.addEvent(&c.rules, event)
 	case *risk.Permits, *risk.SetProducts:
@@ -126,7 +121,7 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 	code, reports := uint16(0), weekReports{}
 	for i, outcome := range leaf.Outcomes {
-		if i < len(command.Items) && command.Items[i].Op != risk.ItemAlso { // further identifiers of a case have its code
+		if i < len(command.Items) && command.Items[i].Op != risk.ItemAlso { // an ItemAlso inherits the previous item's code
 			code = command.Items[i].Code
 		}
 		key := listingKey{command.Author, code}
@@ -151,12 +146,12 @@ func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 			count.Refused++
 		}
 	}
-	c.addReports(reporterWeek{command.Author, mondayOf(time.UnixMilli(leaf.At)).UnixMilli()}, reports)
+	c.addReports(reporterWeek{command.Author, startOfWeek(time.UnixMilli(leaf.At)).UnixMilli()}, reports)
 }
 
 func (c *ledgerCounts) addEvent(events *[]ledgerEvent, event ledgerEvent) {
 	if len(*events) == maxListedEvents {
-		c.leftOut++
+		c.droppedEvents++
 		return
 	}
 	*events = append(*events, event)
@@ -168,7 +163,7 @@ func (c *ledgerCounts) merge(other *ledgerCounts) {
 		c.oldest = other.oldest
 	}
 	c.newest = max(c.newest, other.newest)
-	c.leaves, c.leftOut = c.leaves+other.leaves, c.leftOut+other.leftOut
+	c.leaves, c.droppedEvents = c.leaves+other.leaves, c.droppedEvents+other.droppedEvents
 	if c.listings == nil {
 		c.listings = map[listingKey]*listingCount{}
 	}
@@ -188,26 +183,26 @@ func (c *ledgerCounts) merge(other *ledgerCounts) {
 		}
 		c.listings[key] = &listingCount{sum.Created + added.Created, sum.Lifted + added.Lifted, sum.Refused + added.Refused}
 	}
-	for _, part := range []struct{ into, from *[]ledgerEvent }{{&c.moves, &other.moves}, {&c.rules, &other.rules}, {&c.products, &other.products}, {&c.refused, &other.refused}, {&c.undone, &other.undone}, {&c.decided, &other.decided}} {
+	for _, part := range []struct{ into, from *[]ledgerEvent }{{&c.stageChanges, &other.stageChanges}, {&c.rules, &other.rules}, {&c.products, &other.products}, {&c.refused, &other.refused}, {&c.undone, &other.undone}, {&c.decisions, &other.decisions}} {
 		for _, event := range *part.from {
 			c.addEvent(part.into, event)
 		}
 	}
 }
 
-// clone returns a copy for a page, with the newest events first. Copies of the maps are enough,
-// because their counts are replaced and never changed.
+// clone returns a copy with the newest events first. Shallow copies of the maps suffice, because
+// merge replaces their values instead of modifying them.
 func (c *ledgerCounts) clone() ledgerCounts {
-	copied := *c
-	copied.listings, copied.days, copied.weeks = maps.Clone(c.listings), maps.Clone(c.days), maps.Clone(c.weeks)
-	for _, list := range []*[]ledgerEvent{&copied.moves, &copied.rules, &copied.products, &copied.refused, &copied.undone, &copied.decided} {
+	result := *c
+	result.listings, result.days, result.weeks = maps.Clone(c.listings), maps.Clone(c.days), maps.Clone(c.weeks)
+	for _, list := range []*[]ledgerEvent{&result.stageChanges, &result.rules, &result.products, &result.refused, &result.undone, &result.decisions} {
 		*list = slices.Clone(*list)
 		slices.SortFunc(*list, func(a, b ledgerEvent) int { return int(int64(b.leaf) - int64(a.leaf)) })
 	}
-	return copied
+	return result
 }
 
-// counterState has the counts, and how complete they are.
+// counterState is a snapshot of the counts and their completeness.
 type counterState struct {
 	ledgerCounts
 	hasOldest bool // counted back to the requested time
@@ -215,48 +210,48 @@ type counterState struct {
 	err       error
 }
 
-// startReading starts to read new leaves, unless they are already being read. The function run must
-// start its argument in a goroutine.
-func (c *ledgerCounter) startReading(ctx context.Context, run func(func()), since int64, open func() (leafReader, error)) {
+// startReading starts counting new leaves in the background, unless a read is already running.
+// spawn must run its argument in a goroutine.
+func (c *ledgerCounter) startReading(ctx context.Context, spawn func(func()), since int64, open func() (leafReader, error)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.since != since && c.reading == nil {
 		c.since, c.firstCounted, c.endCounted, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
 	}
 	if c.reading == nil {
-		ended := make(chan struct{})
-		c.reading, c.size = ended, 0
-		run(func() {
+		done := make(chan struct{})
+		c.reading, c.size = done, 0
+		spawn(func() {
 			err := c.read(ctx, open)
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			c.err, c.reading = err, nil
-			close(ended)
+			close(done)
 		})
 	}
 }
 
-// waitForCounts returns the counts since a given time. If leaves are still being read, it first
-// waits for them, but no longer than wait.
-func (c *ledgerCounter) waitForCounts(since int64, wait time.Duration) counterState {
+// waitForCounts waits up to timeout for a running read, then returns the counts since the given
+// time.
+func (c *ledgerCounter) waitForCounts(since int64, timeout time.Duration) counterState {
 	c.mu.Lock()
 	reading := c.reading
 	c.mu.Unlock()
 	if reading != nil {
 		select {
 		case <-reading:
-		case <-time.After(wait):
+		case <-time.After(timeout):
 		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.since != since { // the counts are for another time
+	if c.since != since { // the counts cover a different period
 		return counterState{}
 	}
 	return counterState{c.counts.clone(), c.isComplete, c.size > 0 && c.endCounted >= c.size, c.err}
 }
 
-// read counts the leaves up to the newest one, and then goes backwards to the time c.since.
+// read counts forwards to the newest leaf, then backwards to c.since.
 func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error)) error {
 	log, err := open()
 	if err != nil {
@@ -301,15 +296,14 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(time.Since(start)): // other pages need the node and this machine too
+		case <-time.After(time.Since(start)): // leave the node and the CPU to other pages
 		}
 	}
 	return nil
 }
 
-// countRange counts a range of leaves, and reports whether one of them is older than c.since. No
-// other goroutine changes c.firstCounted and c.endCounted meanwhile, so countRange can read them
-// without the lock.
+// countRange counts a range of leaves and reports whether any is older than c.since. Only the
+// reading goroutine writes c.firstCounted and c.endCounted, so it may read them without the lock.
 func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to uint64) (hasOlder bool, err error) {
 	var counts ledgerCounts
 	err = log.Leaves(ctx, from, to, func(first uint64, leaves [][]byte) error {

@@ -9,23 +9,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// selectChoice is a choice of a selection list. Value is sent with the form, and Text is shown.
+// selectChoice is an option of a drop-down list.
 type selectChoice struct {
 	Value, Text string
 	Chosen      bool
 }
 
-// commandGroup has kinds of commands that belong together. A person can look for one kind or for
-// all of a group.
+// commandGroup is a set of related command kinds. The user can filter the ledger by one kind or by
+// a whole group.
 type commandGroup struct {
-	Title   string         // in the language of the page
+	Title   string         // in the page's language
 	Choices []selectChoice // a choice for the whole group, and one for each kind
-	name    string         // name of the group in addresses
+	name    string         // used in URLs
 	title   phrase
 	kinds   []risk.CommandKind
 }
 
-// otherCommands is the group of all kinds that belong to no other group.
+// otherCommands names the catch-all group.
 const otherCommands = "others"
 
 var commandGroups = []commandGroup{
@@ -39,57 +39,54 @@ var commandGroups = []commandGroup{
 	{name: otherCommands, title: phrase{"Nodes and network", "节点和网络"}},
 }
 
-// commandGroupOf finds a group by its name. It returns nil for other names, such as the name of a
-// single kind.
-func commandGroupOf(name string) *commandGroup {
+// findCommandGroup returns the group with the given name, or nil.
+func findCommandGroup(name string) *commandGroup {
 	if i := slices.IndexFunc(commandGroups, func(g commandGroup) bool { return g.name == name }); i >= 0 {
 		return &commandGroups[i]
 	}
 	return nil
 }
 
-// has reports whether a kind of command belongs to the group.
-func (g *commandGroup) has(kind string) bool {
-	in := func(g commandGroup) bool {
+func (g *commandGroup) contains(kind string) bool {
+	hasKind := func(g commandGroup) bool {
 		return slices.ContainsFunc(g.kinds, func(k risk.CommandKind) bool { return k.String() == kind })
 	}
 	if g.name == otherCommands {
-		return !slices.ContainsFunc(commandGroups, in)
+		return !slices.ContainsFunc(commandGroups, hasKind)
 	}
-	return in(*g)
+	return hasKind(*g)
 }
 
-// readGroup reads entries of all kinds of the group, the newest first. It also returns the span
-// that it has not searched.
-func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxLines, maxLeaves int) (found []*audit.Line, _ audit.Span, err error) {
+// readGroup returns the entries that belong to s.group, newest first, and the span that it did not
+// scan.
+func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxLines, maxLeaves int) (matches []*audit.Line, _ audit.Span, err error) {
 	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxLeaves); {
 		lines, olderSpan, err := ledger.Back(ctx, checkpoint, span, s.filter, entriesPerStep, maxLeaves-int(start-span.Until))
 		if err != nil {
 			return nil, span, err
 		}
 		for _, line := range lines {
-			if !s.group.has(line.Kind) {
+			if !s.group.contains(line.Kind) {
 				continue
 			}
-			if found = append(found, line); len(found) == maxLines {
-				return found, audit.Span{From: span.From, Until: line.Leaf}, nil
+			if matches = append(matches, line); len(matches) == maxLines {
+				return matches, audit.Span{From: span.From, Until: line.Leaf}, nil
 			}
 		}
 		span = olderSpan
 	}
-	return found, span, nil
+	return matches, span, nil
 }
 
-// commandKinds returns all kinds of commands.
-func commandKinds() (kinds []risk.CommandKind) {
-	for k := risk.KindFound; !strings.HasPrefix(k.String(), "command("); k++ { // an unknown kind is called command(N)
+func allCommandKinds() (kinds []risk.CommandKind) {
+	for k := risk.KindFound; !strings.HasPrefix(k.String(), "command("); k++ { // unknown kinds print as "command(N)"
 		kinds = append(kinds, k)
 	}
 	return kinds
 }
 
-// commandsInEnglish replaces texts of package risk that make sense only after the name of an
-// institution.
+// commandsInEnglish overrides descriptions from package risk that only make sense after an
+// institution's name.
 var commandsInEnglish = map[string]string{
 	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace lost keys of the hub", risk.KindFindings.String(): "say what was found out about listings",
 }
@@ -99,7 +96,7 @@ func (l locale) commandText(kind string) string {
 	if text := commandsInEnglish[kind]; text != "" && !l.chinese {
 		return text
 	}
-	for _, k := range commandKinds() {
+	for _, k := range allCommandKinds() {
 		if k.String() == kind {
 			return l.either(k.Deed(), k.DeedInChinese())
 		}
@@ -107,18 +104,18 @@ func (l locale) commandText(kind string) string {
 	return kind
 }
 
-// commandChoices returns the groups of commands for the search form, and marks the chosen one.
+// commandChoices returns the command groups for the search form, with chosen selected.
 func (l locale) commandChoices(chosen string) []commandGroup {
-	list := slices.Clone(commandGroups)
-	for i := range list {
-		g := &list[i]
+	groups := slices.Clone(commandGroups)
+	for i := range groups {
+		g := &groups[i]
 		g.Title = l.withCount(g.title, 0)
 		g.Choices = []selectChoice{{g.name, l.either("All: ", "全部") + g.Title, g.name == chosen}}
-		for _, k := range commandKinds() {
-			if kind := k.String(); g.has(kind) {
+		for _, k := range allCommandKinds() {
+			if kind := k.String(); g.contains(kind) {
 				g.Choices = append(g.Choices, selectChoice{kind, l.commandText(kind), kind == chosen})
 			}
 		}
 	}
-	return list
+	return groups
 }

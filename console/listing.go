@@ -17,66 +17,66 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listingView is the page of one listing with all its details.
+// listingView is the detail page of one listing.
 type listingView struct {
 	listingRow
-	Why           string  // reason of the last lift, suspension or resumption
+	Why           string  // reason for the last change of state
 	Said          []field // texts of the report, such as the note
 	Current       bool
-	Taken         []string // measures that institutions took because of the listing
+	Taken         []string // actions that institutions took because of it
 	Exits         []exitView
-	Done          string // message after the person has taken the listing back
-	Undo          string // command that brings the listing back
-	Extend        string // address of the page that extends the listing
-	About         string // address of the page about the listed subject
-	Entry         string // number of the entry in the ledger, for roles that can read it
-	ObjectionForm string // address of the form to object to the listing, or empty
+	Done          string // confirmation after a withdrawal
+	Undo          string // shell command that undoes the withdrawal
+	Extend        string // URL of the form that extends the listing
+	About         string // URL of the subject's page
+	Entry         string // ledger entry number, if the role may read the ledger
+	ObjectionForm string // URL of the objection form, or empty
 }
 
-// listingInAddress returns the listing that the address names.
-func (c *Console) listingInAddress(v *visit) (*apiv1.Listing, error) {
+// listingFromURL returns the listing identified by the request URL.
+func (c *Console) listingFromURL(v *visit) (*apiv1.Listing, error) {
 	s, err := parseSubject(v.URL.Query().Get("subject"))
 	if err != nil || s == nil {
 		return nil, errSubject
 	}
-	list, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+	listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(list, func(l *apiv1.Listing) bool { return l.Id == v.PathValue("id") })
+	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == v.PathValue("id") })
 	if index < 0 {
 		return nil, newPageError("该名单记录已不存在：名单记录终止半年后即被清除", "listing: is no longer here; listings are deleted half a year after their end")
 	}
-	return list[index], nil
+	return listings[index], nil
 }
 
 func (c *Console) listingPage(v *visit) error {
 	if !v.URL.Query().Has("subject") {
 		return c.redirectToListing(v)
 	}
-	listing, err := c.listingInAddress(v)
+	listing, err := c.listingFromURL(v)
 	if err != nil {
 		return err
 	}
-	reporterNames, err := c.namesOf(v)
+	reporterNames, err := c.loadNames(v)
 	if err != nil {
 		return err
 	}
 	subjectQuery := url.Values{"subject": {v.URL.Query().Get("subject")}}
 	page := &listingView{listingRow: c.listingRow(v, listing, reporterNames), Why: listing.Why, Current: slices.Contains(currentStates, listing.State),
-		Extend: address("listings/"+listing.Id+"/extend", subjectQuery), About: address("about", subjectQuery),
+		Extend: pageURL("listings/"+listing.Id+"/extend", subjectQuery), About: pageURL("about", subjectQuery),
 		ObjectionForm: c.objectionLink([]*apiv1.Listing{listing})}
 	if _, tab := c.findMenuEntry("ledger"); tab != "" {
 		page.Entry, _, _ = strings.Cut(listing.Id, ".")
 	}
-	for _, f := range []field{{Label: "Note", Value: v.noteOf(listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
+	for _, f := range []field{{Label: "Note", Value: v.listingNote(listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
 		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: v.otherIdentifiers(listing)}} {
 		if f.Value != "" {
 			page.Said = append(page.Said, f)
 		}
 	}
 	if leaf, err := strconv.ParseUint(v.URL.Query().Get("lifted"), 10, 64); err == nil {
-		page.Done = c.takenBackText(v, listing)
+		page.Done = c.withdrawalMessage(v, listing)
 		if listing.State == risk.Withdrawn.String() && c.canUndo(v) {
 			page.Undo = client.UndoCommand(leaf, leaf+1)
 		}
@@ -87,30 +87,29 @@ func (c *Console) listingPage(v *visit) error {
 	if exit := apiv1.ExitOf(listing.Exit); exit != nil {
 		page.Exits = []exitView{{Listings: []string{listing.Id}, EN: *exit, ZH: client.ExitInChinese(*exit)}}
 	}
-	return v.show(http.StatusOK, "listing.html", "Listing", address("listings/"+listing.Id, subjectQuery), page)
+	return v.show(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
 }
 
-// redirectToListing finds the listing by its number alone, which takes an entry of the ledger, and
-// redirects to the address that also has the subject.
+// redirectToListing handles a URL that has only the listing's id. It looks up the subject in the
+// ledger and redirects to the full URL.
 func (c *Console) redirectToListing(v *visit) error {
 	id := v.PathValue("id")
 	if _, err := risk.ParseItemID(id); err != nil {
 		return newPageError("名单记录编号有误，应类似 131.0", "listing: must be a number like 131.0")
 	}
-	listing, err := c.listingBy(v.Context(), id)
+	listing, err := c.listingByID(v.Context(), id)
 	if err != nil {
 		return err
 	}
 	if listing == nil {
-		why := cmp.Or(c.missingListingReason(v, id), "it is not there any more")
-		return newPageError("没有该编号的名单记录：%s", "listing: there is none with this number: %s", why)
+		reason := cmp.Or(c.missingListingReason(v, id), "it is not there any more")
+		return newPageError("没有该编号的名单记录：%s", "listing: there is none with this number: %s", reason)
 	}
-	return v.redirect(listingPage(listing))
+	return v.redirect(listingURL(listing))
 }
 
-// takenBackText returns the message for a person who has just withdrawn a listing or lifted it as
-// an error.
-func (c *Console) takenBackText(v *visit, listing *apiv1.Listing) string {
+// withdrawalMessage returns the confirmation shown after the user withdraws a listing.
+func (c *Console) withdrawalMessage(v *visit, listing *apiv1.Listing) string {
 	switch listing.State {
 	case risk.Withdrawn.String():
 		return v.either("Taken back: the listing is not in force any more at any institution.", "已撤销：各机构不再据此处理交易。")
@@ -124,17 +123,17 @@ func (c *Console) takenBackText(v *visit, listing *apiv1.Listing) string {
 	return ""
 }
 
-// reportWeight returns the weight of the institution's reports in percent, such as 83.3%. The
-// second result is the weight after one more error. A text is empty if the weight is not known.
+// reportWeight returns the weight that the network gives to this institution's reports, such as
+// "83.3%", and the weight after one more erroneous report. Unknown values are empty.
 func (c *Console) reportWeight(v *visit) (current, afterError string) {
-	list, err := c.node.Institutions(v.Context())
+	institutions, err := c.node.Institutions(v.Context())
 	ownReporter := c.node.Profile().Reporter
-	index := slices.IndexFunc(list, func(i *apiv1.Institution) bool { return i.Reporter == ownReporter })
-	if err != nil || index < 0 || list[index].Precision == 0 {
+	index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == ownReporter })
+	if err != nil || index < 0 || institutions[index].Precision == 0 {
 		return "", ""
 	}
-	percent := func(mille uint32) string { return strconv.FormatFloat(float64(mille)/10, 'f', -1, 64) + "%" }
-	current = percent(list[index].Precision)
+	percent := func(perMille uint32) string { return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%" }
+	current = percent(institutions[index].Precision)
 	policy, err := c.node.Policy(v.Context())
 	if err != nil || policy.Trust == 0 {
 		return current, ""
@@ -142,83 +141,83 @@ func (c *Console) reportWeight(v *visit) (current, afterError string) {
 	precision := func(goodReports, wrongReports uint64) uint32 {
 		return uint32(policy.Precision(risk.Reputation{Reported: goodReports + wrongReports, Errors: wrongReports}))
 	}
-	goodReports, wrongReports := list[index].Good, list[index].Errors
-	if precision(goodReports, wrongReports) != list[index].Precision { // an older node does not send the number of good reports
+	goodReports, wrongReports := institutions[index].Good, institutions[index].Errors
+	if precision(goodReports, wrongReports) != institutions[index].Precision { // older nodes do not send the count of good reports
 		return current, ""
 	}
 	return current, percent(precision(goodReports-min(goodReports, 1), wrongReports+1))
 }
 
-// otherIdentifiers returns the kinds of the other identifiers of the same case. One report about
-// several identifiers makes a case.
+// otherIdentifiers lists the kinds of the other identifiers that were reported together with this
+// listing.
 func (l locale) otherIdentifiers(listing *apiv1.Listing) string {
 	var kinds []string
 	for _, identifier := range listing.Identifiers {
 		if identifier.Listing != listing.Id {
-			kinds = append(kinds, l.subject("", identifier.Kind))
+			kinds = append(kinds, l.subjectLabel("", identifier.Kind))
 		}
 	}
 	return strings.Join(kinds, ", ")
 }
 
-// confirmView describes the effects of an action, and has a button for it.
+// confirmView is a page that explains an action and asks for confirmation.
 type confirmView struct {
 	Title  string
 	Texts  []string
 	Fields []field
-	Post   string   // address to which the form is sent
+	Post   string   // URL that the form posts to
 	Action string   // text of the button
-	Choice []option // several buttons, one for each reason, in place of Action
-	Back   string   // address of the page to return to
-	Fault  *fault
+	Choice []option // one button per reason, replacing Action
+	Back   string   // URL of the previous page
+	Fault  *errorView
 }
 
 func (v *visit) showConfirm(page *confirmView, err error) error {
 	status := http.StatusOK
 	if err != nil {
-		status = statusOf(err)
+		status = httpStatus(err)
 		for i := range page.Fields {
 			page.Fields[i].Value = cmp.Or(v.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
 		}
 	}
-	page.Post = address(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query())
-	page.Fault = v.faultOf(err)
+	page.Post = pageURL(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query())
+	page.Fault = v.explainError(err)
 	return v.show(status, "confirm.html", page.Title, "", page)
 }
 
 func (c *Console) extendPage(v *visit) error { return c.showExtend(v, nil) }
 
-func (c *Console) showExtend(v *visit, fault error) error {
-	l, err := c.listingInAddress(v)
+func (c *Console) showExtend(v *visit, formErr error) error {
+	listing, err := c.listingFromURL(v)
 	if err != nil {
 		return err
 	}
-	until := time.UnixMilli(max(l.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
+	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
 	return v.showConfirm(&confirmView{Title: "Extend a listing", Texts: []string{
-		v.translate("%s, listing %s: %s.", v.subject("", l.Kind), l.Id, v.riskType(l.Code)),
-		v.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(l.ExpiresAtMs)),
+		v.translate("%s, listing %s: %s.", v.subjectLabel("", listing.Kind), listing.Id, v.riskType(listing.Code)),
+		v.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
 	}, Fields: []field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
-		Action: v.translate("Extend it"), Back: c.listingRow(v, l, nil).Address}, fault)
+		Action: v.translate("Extend it"), Back: c.listingRow(v, listing, nil).Address}, formErr)
 }
 
 func (c *Console) extendListing(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	err := c.actOn(v, func(ctx context.Context, to client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
+	err := c.withListing(v, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
 		until, err := endOfDay(v.PostForm.Get("until"))
 		if err == nil {
-			_, err = client.Extend(ctx, to, listing, until)
+			_, err = client.Extend(ctx, sender, listing, until)
 		}
 		return err
 	})
 	if err != nil {
 		return c.showExtend(v, err)
 	}
-	return v.redirect(address("listings/"+v.PathValue("id"), v.URL.Query()))
+	return v.redirect(pageURL("listings/"+v.PathValue("id"), v.URL.Query()))
 }
 
-// endOfDay parses the date that a browser has sent, and returns the end of that day.
+// endOfDay parses a date from a form and returns the last millisecond of that day.
 func endOfDay(text string) (time.Time, error) {
 	day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 	if err != nil {
@@ -229,8 +228,8 @@ func endOfDay(text string) (time.Time, error) {
 
 func (c *Console) liftPage(v *visit) error { return c.showLift(v, nil) }
 
-func (c *Console) showLift(v *visit, fault error) error {
-	listing, err := c.listingInAddress(v)
+func (c *Console) showLift(v *visit, formErr error) error {
+	listing, err := c.listingFromURL(v)
 	if err != nil {
 		return err
 	}
@@ -253,10 +252,10 @@ func (c *Console) showLift(v *visit, fault error) error {
 		texts = append(texts, v.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
 	return v.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; numbers of persons are masked"}},
-		Choice: []option{{"error", v.translate("Take it back: it was a mistake")}, {"withdrawn", v.translate("Take it back: the case is over")}}, Back: row.Address}, fault)
+		Choice: []option{{"error", v.translate("Take it back: it was a mistake")}, {"withdrawn", v.translate("Take it back: the case is over")}}, Back: row.Address}, formErr)
 }
 
-// canUndo reports whether the network can bring back listings.
+// canUndo reports whether the network's protocol supports undoing a withdrawal.
 func (c *Console) canUndo(v *visit) bool {
 	network, err := c.node.Network(v.Context())
 	return err == nil && network.Protocol >= client.UndoProtocol
@@ -267,25 +266,25 @@ func (c *Console) liftListing(v *visit) error {
 		return errForm
 	}
 	pageQuery := v.URL.Query()
-	err := c.actOn(v, func(ctx context.Context, to client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
+	err := c.withListing(v, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
 		reason, err := risk.ParseLiftReason(v.PostForm.Get("reason"))
 		if err != nil {
 			return err
 		}
-		receipt, err := client.Lift(ctx, to, reason, v.PostForm.Get("note"), id)
+		receipt, err := client.Lift(ctx, sender, reason, v.PostForm.Get("note"), id)
 		pageQuery.Set("lifted", strconv.FormatUint(receipt.GetLeaf(), 10))
 		return err
 	})
 	if err != nil {
 		return c.showLift(v, err)
 	}
-	return v.redirect(address("listings/"+v.PathValue("id"), pageQuery))
+	return v.redirect(pageURL("listings/"+v.PathValue("id"), pageQuery))
 }
 
-// actOn calls act with the listing that the address names, and with an author who can sign commands
-// about the listing.
-func (c *Console) actOn(v *visit, act func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
-	listing, err := c.listingInAddress(v)
+// withListing calls act with the listing identified by the request URL and a sender that signs with the
+// user's profile.
+func (c *Console) withListing(v *visit, act func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
+	listing, err := c.listingFromURL(v)
 	if err != nil {
 		return err
 	}

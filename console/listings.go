@@ -18,11 +18,10 @@ import (
 )
 
 const (
-	// briefWait is the time for which a page waits for listings and other slow data. Nodes have no
-	// index of listings by institution. So a node reads the keys of all listings, and there can be
-	// millions before the next match.
+	// briefWait is how long a page waits for slow data such as listings. Nodes have no index of
+	// listings by institution, so a search may scan millions of keys between two matches.
 	briefWait = 150 * time.Millisecond
-	// endingSoonPeriod is the time before its end from which on a listing counts as ending soon.
+	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
 	endingSoonPeriod = 7 * 24 * time.Hour
 )
 
@@ -31,89 +30,90 @@ type listingsView struct {
 	Views        []viewLink
 	Filter       []field
 	View         string
-	Subject      subjectRow // identifier in the search form
+	Subject      subjectRow // the identifier in the search form
 	Choice       subjectChoice
-	Named        string // kind of the identifier in a search by identifier
-	Fault        *fault
+	Named        string // identifier kind, when searching by identifier
+	Fault        *errorView
 	Rows         []listingRow
-	Read         int    // number of records searched so far, if there are more
-	Next         string // address of the next page
+	Read         int    // records scanned so far, if the scan is incomplete
+	Next         string // URL of the next page
 	CurrentCount string // number of current listings, if none ends soon
-	All          string // address of the page with all current listings
-	Search       string // address of the search through all listings
-	Sheet        string // address of the same listings as a file
+	All          string // URL of the view of all current listings
+	Search       string // URL of the full background search
+	Sheet        string // URL of the CSV export
 	Hub          bool   // the listings are the hub's own
-	Other        string // name of the institution that has reported the listings, if it is not the person's own
-	OtherID      string // its reporting id
+	Other        string // the reporter's name, if it is another institution
+	OtherID      string // the reporter's id
 
-	IsNewestFirst bool   // the listings are in the order of their reports
-	Older         string // address of the next page with older reports
+	IsNewestFirst bool   // sorted by report time rather than storage order
+	Older         string // URL of the next page when IsNewestFirst is set
 }
 
-// viewLink is a link to a selection of listings, such as the suspended ones.
+// viewLink links to a filtered view, such as the suspended listings.
 type viewLink struct {
 	Title, Address string
 	IsOpen         bool
 }
 
 type listingRow struct {
-	Number                                                        string // the identifier, while the console remembers it
+	Number                                                        string // the raw identifier, if still in memory
 	Case                                                          string // number and note of the case
-	Lift                                                          string // address to take it back, if own and current
+	Lift                                                          string // URL to withdraw the listing, if the user may
 	ID, Kind, Type, Level, List, Advice, State, Reporter, Address string
 	ReportedMS, ExpiresMS                                         int64
 	Own                                                           bool
 }
 
-func (c *Console) listingRow(v *visit, l *apiv1.Listing, reporterNames names) listingRow {
-	row := listingRow{Number: c.identifiers.identifierOf(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: l.Token}}}), ID: l.Id, Kind: v.subject("", l.Kind), Type: cmp.Or(v.riskType(l.Code), strconv.Itoa(int(l.Code))), Level: strconv.Itoa(int(l.Level)),
-		List: l.List, Advice: l.Advice, State: l.State, Reporter: reporterNames.nameOf(l.Reporter), ReportedMS: l.ReportedAtMs, ExpiresMS: l.ExpiresAtMs,
-		Own: l.Reporter == c.node.Profile().Reporter, Address: listingPage(l), Case: v.joinWords(l.Reference, v.noteOf(l))}
-	if hasEnded(l) {
-		row.ExpiresMS = cmp.Or(l.EndedAtMs, l.ExpiresAtMs)
+func (c *Console) listingRow(v *visit, listing *apiv1.Listing, reporterNames nameMap) listingRow {
+	row := listingRow{Number: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: v.subjectLabel("", listing.Kind), Type: cmp.Or(v.riskType(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
+		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.displayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
+		Own: listing.Reporter == c.node.Profile().Reporter, Address: listingURL(listing), Case: v.joinWords(listing.Reference, v.listingNote(listing))}
+	if hasEnded(listing) {
+		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)
 	}
-	if row.Own && !hasEnded(l) {
-		row.Lift = address("listings/"+l.Id+"/lift", url.Values{"subject": {listingSubject(l)}})
+	if row.Own && !hasEnded(listing) {
+		row.Lift = pageURL("listings/"+listing.Id+"/lift", url.Values{"subject": {listingSubject(listing)}})
 	}
 	return row
 }
 
-// noteOf returns the note of a listing, if possible in the language of the page.
-func (l locale) noteOf(listing *apiv1.Listing) string {
+// listingNote returns a listing's note, in the page's language if available.
+func (l locale) listingNote(listing *apiv1.Listing) string {
 	return cmp.Or(l.either(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
 }
 
-// listingPage is the address of a listing's page.
-func listingPage(l *apiv1.Listing) string {
-	return address("listings/"+l.Id, url.Values{"subject": {listingSubject(l)}})
+// listingURL returns the URL of a listing's page.
+func listingURL(l *apiv1.Listing) string {
+	return pageURL("listings/"+l.Id, url.Values{"subject": {listingSubject(l)}})
 }
 
-// listingSubject returns the subject of a listing as a text for addresses; see subjectText.
+// listingSubject encodes a listing's subject for use in a URL.
 func listingSubject(l *apiv1.Listing) string {
-	return subjectText(&apiv1.Subject{Kind: l.Kind, Tokens: []*apiv1.AskedToken{{Epoch: l.Epoch, Token: l.Token}}})
+	return encodeSubject(&apiv1.Subject{Kind: l.Kind, Tokens: []*apiv1.AskedToken{{Epoch: l.Epoch, Token: l.Token}}})
 }
 
-// currentStates are the states of current listings. These have neither expired nor been lifted.
+// currentStates are the states of listings that have not expired or been lifted.
 var currentStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
 
 func (v *visit) listingViews(current string) (links []viewLink) {
 	for _, view := range []struct{ name, title string }{{"ending", v.translate("Ending within 7 days")}, {"newest", v.either("Newest reports", "最新报送")}, {"review", v.translate("Review due")}, {"suspended", v.translate("Suspended")}, {"all", v.translate("All current listings")}} {
 		query := url.Values{"view": {view.name}}
-		if other := v.URL.Query().Get("reporter"); other != "" {
-			query.Set("reporter", other)
+		if reporter := v.URL.Query().Get("reporter"); reporter != "" {
+			query.Set("reporter", reporter)
 		}
-		links = append(links, viewLink{view.title, address("listings", query), view.name == current})
+		links = append(links, viewLink{view.title, pageURL("listings", query), view.name == current})
 	}
 	return links
 }
 
-// listingFilter reads the filter from the address, and returns the fields of its form.
+// listingFilter parses the filter in the request URL. It returns the node request and the filled
+// form.
 func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, error) {
 	query := v.URL.Query()
 	request := &apiv1.FindListingsRequest{Reporter: c.node.Profile().Reporter, Kind: query.Get("kind"), List: query.Get("list"), After: query.Get("after")}
-	form := []field{{Name: "kind", Label: "Kind", Options: append([]option{{}}, v.kinds()[1:]...), Value: request.Kind},
-		{Name: "code", Label: "Risk type", Options: append([]option{{}}, v.riskTypes()...), Value: query.Get("code")},
-		{Name: "list", Label: "List", Options: append([]option{{}}, v.lists()...), Value: request.List}}
+	form := []field{{Name: "kind", Label: "Kind", Options: append([]option{{}}, v.kindOptions()[1:]...), Value: request.Kind},
+		{Name: "code", Label: "Risk type", Options: append([]option{{}}, v.riskTypeOptions()...), Value: query.Get("code")},
+		{Name: "list", Label: "List", Options: append([]option{{}}, v.listOptions()...), Value: request.List}}
 	switch query.Get("view") {
 	case "ending", "":
 		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
@@ -133,11 +133,11 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 		}
 		request.Code = new(uint32(code))
 	}
-	if other := query.Get("reporter"); other != "" && c.role == roleHub {
-		if _, err := risk.ParseID(other); err != nil {
+	if reporter := query.Get("reporter"); reporter != "" && c.role == roleHub {
+		if _, err := risk.ParseID(reporter); err != nil {
 			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: is no reporting id; open the reports from the page of the institution")
 		}
-		request.Reporter = other
+		request.Reporter = reporter
 	}
 	if request.Reporter == "" {
 		return request, form, newPageError("当前配置文件没有报送机构编号，因此没有我方名单；请换用报送人员的配置文件打开控制台", "profile: has no reporting id, so your institution has no listings here; use the profile of a colleague who reports")
@@ -147,94 +147,93 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 
 var errTimeIsUp = errors.New("looked for long enough")
 
-// findListings searches for listings for about maxTime, but waits at least for the first answer of
-// the node. The result next is the cursor from which a later search continues, and read is the
-// number of records that were searched.
-func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, maxTime time.Duration) (list []*apiv1.Listing, next string, read int, err error) {
-	ctx, stop := context.WithCancelCause(v.Context())
-	defer stop(nil)
+// findListings searches for about maxTime, but always waits for the node's first response. next is
+// the cursor for continuing the search, and scanned is the number of records examined.
+func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
+	ctx, cancel := context.WithCancelCause(v.Context())
+	defer cancel(nil)
 	start := time.Now()
 	_, err = c.node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
-		list, next, read = append(list, page.Listings...), page.Next, read+int(page.Read)
+		listings, next, scanned = append(listings, page.Listings...), page.Next, scanned+int(page.Read)
 		timeLeft := maxTime - time.Since(start)
 		if next != "" && timeLeft <= 0 {
 			return errTimeIsUp
 		}
-		time.AfterFunc(timeLeft, func() { stop(errTimeIsUp) }) // the next search repeats a cancelled request
+		time.AfterFunc(timeLeft, func() { cancel(errTimeIsUp) }) // the next search repeats the cancelled request
 		return nil
 	})
 	if errors.Is(err, errTimeIsUp) || next != "" && errors.Is(context.Cause(ctx), errTimeIsUp) {
 		err = nil
 	}
-	sortByEnd(list)
-	return list, next, read, err
+	sortByExpiry(listings)
+	return listings, next, scanned, err
 }
 
-func sortByEnd(list []*apiv1.Listing) {
-	slices.SortStableFunc(list, func(a, b *apiv1.Listing) int { return cmp.Compare(a.ExpiresAtMs, b.ExpiresAtMs) })
+func sortByExpiry(listings []*apiv1.Listing) {
+	slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int { return cmp.Compare(a.ExpiresAtMs, b.ExpiresAtMs) })
 }
 
 func (c *Console) listingsPage(v *visit) error {
 	query := v.URL.Query()
 	if query.Get("subject") != "" {
-		return c.listingsOfSubject(v)
+		return c.showSubjectListings(v)
 	}
 	request, form, err := c.listingFilter(v)
 	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: subjectRow{Kind: risk.KindPhone.String()}}
 	if err == nil {
 		if page.Other = c.otherReporter(v, request); page.Other != "" || page.View == "newest" {
-			return c.newestListings(v, request, page)
+			return c.showNewestListings(v, request, page)
 		}
 		start := time.Now()
-		if len(query) == 0 && c.canSortAtOnce(v, request.Reporter) {
+		if len(query) == 0 && c.hasFewListings(v, request.Reporter) {
 			return v.redirect("listings?view=newest")
 		}
-		request.Limit = pageRows
-		var list []*apiv1.Listing
+		request.Limit = rowsPerPage
+		var listings []*apiv1.Listing
 		var next string
-		list, next, page.Read, err = c.findListings(v, request, briefWait-time.Since(start))
-		for _, l := range list {
+		listings, next, page.Read, err = c.findListings(v, request, briefWait-time.Since(start))
+		for _, l := range listings {
 			page.Rows = append(page.Rows, c.listingRow(v, l, nil))
 		}
 		if next != "" {
 			query.Set("after", next)
-			page.Next = address("listings", query)
+			page.Next = pageURL("listings", query)
 		} else if err == nil && len(page.Rows) == 0 && page.View == "ending" {
-			all := maps.Clone(query)
-			all.Set("view", "all")
-			page.CurrentCount, page.All = c.countCurrent(v, request), address("listings", all)
+			allQuery := maps.Clone(query)
+			allQuery.Set("view", "all")
+			page.CurrentCount, page.All = c.countCurrent(v, request), pageURL("listings", allQuery)
 			if page.CurrentCount != "" && !query.Has("view") {
 				return v.redirect(page.All)
 			}
 		}
 	}
 	query.Del("after")
-	page.Sheet, page.Search = address("listings.csv", query), address("found", query)
+	page.Sheet, page.Search = pageURL("listings.csv", query), pageURL("found", query)
 	return v.showListings(page, err)
 }
 
-// otherReporter returns the name of the institution whose listings the filter selects. It returns
-// an empty text if they are the person's own.
+// otherReporter returns the name of the institution that request selects, or "" for the user's own
+// institution.
 func (c *Console) otherReporter(v *visit, request *apiv1.FindListingsRequest) string {
 	if request.Reporter == c.node.Profile().Reporter {
 		return ""
 	}
-	reporterNames, err := c.namesOf(v)
+	reporterNames, err := c.loadNames(v)
 	if err != nil { // the page is useful without the name
 		return request.Reporter
 	}
-	return reporterNames.nameOf(request.Reporter)
+	return reporterNames.displayName(request.Reporter)
 }
 
-// countCurrent returns a text with the number of current listings, including listings that end
-// later than the filter asks for. The text is empty if none is found.
+// countCurrent returns a label with the number of current listings that match request, ignoring its
+// expiry filter. It returns "" if there are none.
 func (c *Console) countCurrent(v *visit, request *apiv1.FindListingsRequest) string {
-	all := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentStates, Limit: sheetRows}
-	list, next, _, err := c.findListings(v, all, briefWait)
-	if err != nil || len(list) == 0 {
+	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentStates, Limit: maxCSVRows}
+	listings, next, _, err := c.findListings(v, allRequest, briefWait)
+	if err != nil || len(listings) == 0 {
 		return ""
 	}
-	count := strconv.Itoa(len(list))
+	count := strconv.Itoa(len(listings))
 	if next != "" {
 		count = v.either("more than ", "超过 ") + count
 	}
@@ -245,9 +244,9 @@ func (v *visit) showListings(page *listingsView, err error) error {
 	c := v.console
 	status := http.StatusOK
 	if err != nil {
-		status = statusOf(err)
+		status = httpStatus(err)
 	}
-	page.Fault, page.Choice, page.Views = v.faultOf(err), identifierChoices, v.listingViews(page.View)
+	page.Fault, page.Choice, page.Views = v.explainError(err), identifierChoices, v.listingViews(page.View)
 	title := "Our listings"
 	if c.role == roleHub {
 		title, page.Hub = hubListings.Title, page.Other == ""
@@ -255,37 +254,37 @@ func (v *visit) showListings(page *listingsView, err error) error {
 	if page.Other != "" {
 		title = v.either("Reports of ", "报送机构：") + page.Other
 	}
-	return v.show(status, "listings.html", title, address("listings", v.URL.Query()), page)
+	return v.show(status, "listings.html", title, pageURL("listings", v.URL.Query()), page)
 }
 
-// listingsOfSubject shows the listings of all institutions about one identifier.
-func (c *Console) listingsOfSubject(v *visit) error {
+// showSubjectListings shows all institutions' listings of one identifier.
+func (c *Console) showSubjectListings(v *visit) error {
 	_, form, _ := c.listingFilter(v)
 	page := &listingsView{Filter: form, Subject: subjectRow{Kind: risk.KindPhone.String()}}
 	s, err := parseSubject(v.URL.Query().Get("subject"))
 	if err != nil {
 		return v.showListings(page, err)
 	}
-	page.Named, page.Subject.Kind = v.subject("", s.Kind), s.Kind
-	page.Sheet = address("listings.csv", v.URL.Query())
-	page.Rows, err = c.rowsOfSubject(v, s)
+	page.Named, page.Subject.Kind = v.subjectLabel("", s.Kind), s.Kind
+	page.Sheet = pageURL("listings.csv", v.URL.Query())
+	page.Rows, err = c.subjectListingRows(v, s)
 	return v.showListings(page, err)
 }
 
-func (c *Console) rowsOfSubject(v *visit, s *apiv1.Subject) (rows []listingRow, err error) {
-	list, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+func (c *Console) subjectListingRows(v *visit, s *apiv1.Subject) (rows []listingRow, err error) {
+	listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
 	if err != nil {
 		return nil, err
 	}
-	reporterNames, err := c.namesOf(v)
-	for _, l := range list {
+	reporterNames, err := c.loadNames(v)
+	for _, l := range listings {
 		rows = append(rows, c.listingRow(v, l, reporterNames))
 	}
 	return rows, err
 }
 
-// searchListings redirects to the listings of an identifier. The address has tokens (keyed hashes)
-// in place of the identifier.
+// searchListings redirects to the listings of an identifier. The URL contains only keyed hashes of
+// the identifier.
 func (c *Console) searchListings(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -303,30 +302,29 @@ func (c *Console) searchListings(v *visit) error {
 		_, form, _ := c.listingFilter(v)
 		return v.showListings(&listingsView{Filter: form, Subject: row}, err)
 	}
-	return v.redirect(address("listings", url.Values{"subject": {subjectText(s)}}))
+	return v.redirect(pageURL("listings", url.Values{"subject": {encodeSubject(s)}}))
 }
 
-// listingsSheet sends a CSV file. It has the listings of one identifier, or else the listings that
-// match the filter. A search by filter stops after briefWait, so the file can have only a part
-// of the listings.
-func (c *Console) listingsSheet(v *visit) error {
+// listingsCSV exports the listings of one identifier, or those matching the filter. A filter
+// search stops after briefWait, so the file may be incomplete.
+func (c *Console) listingsCSV(v *visit) error {
 	if text := v.URL.Query().Get("subject"); text != "" {
 		s, err := parseSubject(text)
 		if err != nil {
 			return err
 		}
-		list, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+		listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
 		if err != nil {
 			return err
 		}
-		return c.sheetOfListings(v, "listings", list)
+		return c.sendListingsCSV(v, "listings", listings)
 	}
 	request, _, err := c.listingFilter(v)
 	if err != nil {
 		return err
 	}
-	request.Limit = sheetRows
-	list, next, readCount, err := c.findListings(v, request, briefWait)
+	request.Limit = maxCSVRows
+	listings, next, readCount, err := c.findListings(v, request, briefWait)
 	if err != nil {
 		return err
 	}
@@ -334,18 +332,18 @@ func (c *Console) listingsSheet(v *visit) error {
 	if next != "" {
 		name = "listings-of-the-first-" + strconv.Itoa(readCount) + "-records"
 	}
-	return c.sheetOfListings(v, name, list)
+	return c.sendListingsCSV(v, name, listings)
 }
 
-func (c *Console) sheetOfListings(v *visit, name string, list []*apiv1.Listing) error {
-	reporterNames, err := c.namesOf(v)
+func (c *Console) sendListingsCSV(v *visit, name string, listings []*apiv1.Listing) error {
+	reporterNames, err := c.loadNames(v)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("Risk level"), v.translate("List"), v.translate("Advice"), v.translate("State"), v.translate("Reported by"), v.translate("Reported"), v.translate("Ends")}}
-	for _, l := range list {
+	table := [][]string{{v.translate("Listing"), v.translate("Kind"), v.translate("Risk type"), v.translate("Risk level"), v.translate("List"), v.translate("Advice"), v.translate("State"), v.translate("Reported by"), v.translate("Reported"), v.translate("Ends")}}
+	for _, l := range listings {
 		r := c.listingRow(v, l, reporterNames)
-		sheet = append(sheet, []string{idCell(r.ID), r.Kind, r.Type, r.Level, r.List, r.Advice, r.State, r.Reporter, formatTime(r.ReportedMS), formatTime(r.ExpiresMS)})
+		table = append(table, []string{idCell(r.ID), r.Kind, r.Type, r.Level, r.List, r.Advice, r.State, r.Reporter, formatTime(r.ReportedMS), formatTime(r.ExpiresMS)})
 	}
-	return v.sendSheet(name, sheet)
+	return v.sendCSV(name, table)
 }

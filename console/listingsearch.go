@@ -8,35 +8,34 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// listingSearch is the result of a search through all listings. The listings that end soonest come
-// first.
+// listingSearch is the result of a search through all listings, sorted by expiry.
 type listingSearch struct {
-	list []*apiv1.Listing
-	more bool // there are more than maxFoundListings
+	listings []*apiv1.Listing
+	hasMore  bool // there are more than maxFoundListings
 }
 
-// maxFoundListings is the largest number of listings that a search remembers.
+// maxFoundListings limits the results of a search.
 const maxFoundListings = 10_000
 
-// startListingSearch starts a task that searches all listings. A page cannot wait for the result,
-// because a node reads the keys of all listings, and there can be ten million.
+// startListingSearch starts a background search through all listings. The node may have to scan ten
+// million keys, which is too slow for a page to wait for.
 func (c *Console) startListingSearch(v *visit) error {
 	request, _, err := c.listingFilter(v)
 	if err != nil {
 		return err
 	}
 	request.Limit = maxFoundListings
-	l := v.locale
+	lang := v.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		result, readCount := &listingSearch{}, uint64(0)
 		next, err := c.node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
 			readCount += uint64(page.Read)
-			result.list = append(result.list, page.Listings...)
-			t.setProgress(progress{Text: l.translate("The records are being searched. Listings found so far: %d.", len(result.list)), Done: readCount})
+			result.listings = append(result.listings, page.Listings...)
+			t.setProgress(progress{Text: lang.translate("The records are being searched. Listings found so far: %d.", len(result.listings)), Done: readCount})
 			return nil
 		})
-		result.more = next != ""
-		sortByEnd(result.list)
+		result.hasMore = next != ""
+		sortByExpiry(result.listings)
 		return result, err
 	})
 	c.tasks.get(number).wait(briefWait)
@@ -47,12 +46,12 @@ type searchView struct {
 	Rows  []listingRow
 	Count int
 	More  bool
-	Next  string // address of the next page
-	Sheet string // address of the result as a file
+	Next  string // URL of the next page
+	Sheet string // URL of the CSV export
 }
 
-// searchResult returns the result of the search with the number in the address, and its task. While
-// the search is running, it returns only the task.
+// searchResult returns the result and the task of the search identified by the request URL. The
+// result is nil while the search is running.
 func (c *Console) searchResult(v *visit) (*listingSearch, *task, error) {
 	number, err := strconv.Atoi(v.PathValue("number"))
 	t := c.tasks.get(number)
@@ -71,7 +70,7 @@ func (c *Console) searchResult(v *visit) (*listingSearch, *task, error) {
 
 var errForgottenSearch = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: this console no longer has this search; start it again under Our listings")
 
-func (c *Console) foundPage(v *visit) error {
+func (c *Console) searchResultPage(v *visit) error {
 	result, t, err := c.searchResult(v)
 	if err != nil {
 		return err
@@ -79,20 +78,20 @@ func (c *Console) foundPage(v *visit) error {
 	if result == nil {
 		return v.showProgress("Our listings", t)
 	}
-	from, _ := strconv.Atoi(v.URL.Query().Get("from")) // an invalid number shows the first page
-	from = max(0, min(from, len(result.list)))
-	searchAddress := "found/" + v.PathValue("number")
-	page := &searchView{Count: len(result.list), More: result.more, Sheet: searchAddress + "/listings.csv"}
-	for _, l := range result.list[from:min(from+pageRows, len(result.list))] {
+	offset, _ := strconv.Atoi(v.URL.Query().Get("from")) // defaults to the first page
+	offset = max(0, min(offset, len(result.listings)))
+	searchURL := "found/" + v.PathValue("number")
+	page := &searchView{Count: len(result.listings), More: result.hasMore, Sheet: searchURL + "/listings.csv"}
+	for _, l := range result.listings[offset:min(offset+rowsPerPage, len(result.listings))] {
 		page.Rows = append(page.Rows, c.listingRow(v, l, nil))
 	}
-	if from+pageRows < len(result.list) {
-		page.Next = searchAddress + "?from=" + strconv.Itoa(from+pageRows)
+	if offset+rowsPerPage < len(result.listings) {
+		page.Next = searchURL + "?from=" + strconv.Itoa(offset+rowsPerPage)
 	}
 	return v.show(http.StatusOK, "found.html", "Our listings", "", page)
 }
 
-func (c *Console) foundSheet(v *visit) error {
+func (c *Console) searchResultCSV(v *visit) error {
 	result, _, err := c.searchResult(v)
 	if err == nil && result == nil {
 		err = newPageError("仍在查找，请在完成后重试", "path: the search is still running; load the file again when it has ended")
@@ -101,8 +100,8 @@ func (c *Console) foundSheet(v *visit) error {
 		return err
 	}
 	name := "listings"
-	if result.more {
+	if result.hasMore {
 		name = "listings-10000-of-more"
 	}
-	return c.sheetOfListings(v, name, result.list)
+	return c.sendListingsCSV(v, name, result.listings)
 }

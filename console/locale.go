@@ -18,9 +18,9 @@ type locale struct{ chinese bool }
 
 var languageMatcher = language.NewMatcher([]language.Tag{language.English, language.SimplifiedChinese})
 
-// localeOf returns the language for an Accept-Language header, or for a single language tag.
-func localeOf(accepted string) locale {
-	_, index := language.MatchStrings(languageMatcher, accepted)
+// parseLocale returns the locale for an Accept-Language header or a single language tag.
+func parseLocale(acceptLanguage string) locale {
+	_, index := language.MatchStrings(languageMatcher, acceptLanguage)
 	return locale{chinese: index == 1}
 }
 
@@ -33,8 +33,8 @@ func (l locale) tag() string {
 
 func (l locale) other() locale { return locale{!l.chinese} }
 
-// translate returns a text of the catalogue in the language of the page. The English text is the
-// key.
+// translate looks up an English text in the catalogue and returns it in the page's language,
+// formatted with args.
 func (l locale) translate(english string, args ...any) string {
 	text := english
 	if l.chinese && chineseTexts[english] != "" {
@@ -46,10 +46,10 @@ func (l locale) translate(english string, args ...any) string {
 	return text
 }
 
-// wordsInEnglish has the protocol's words that pages replace with plainer ones.
+// wordsInEnglish maps protocol terms to plainer English.
 var wordsInEnglish = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
 
-// word returns the everyday word for a name of the protocol, such as "refuse" for deny.
+// word returns the everyday word for a protocol term, such as "refuse" for "deny".
 func (l locale) word(name string) string {
 	if !l.chinese && wordsInEnglish[name] != "" {
 		return wordsInEnglish[name]
@@ -57,8 +57,7 @@ func (l locale) word(name string) string {
 	return l.term(name)
 }
 
-// term returns a word of the protocol as a text. Unlike word, it does not replace English words by
-// plainer ones, because its texts quote rules or commands.
+// term is like word, but keeps the protocol term in English. Use it when quoting rules or commands.
 func (l locale) term(name string) string {
 	if l.chinese && chineseWords[name] != "" {
 		return chineseWords[name]
@@ -66,8 +65,7 @@ func (l locale) term(name string) string {
 	return strings.ReplaceAll(name, "_", " ")
 }
 
-// either returns the Chinese text if the page is in Chinese and there is such a text. Otherwise, it
-// returns the English one.
+// either returns chinese on Chinese pages, unless it is empty, and english otherwise.
 func (l locale) either(english, chinese string) string {
 	if l.chinese && chinese != "" {
 		return chinese
@@ -75,9 +73,8 @@ func (l locale) either(english, chinese string) string {
 	return english
 }
 
-// subject returns a name for an identifier from its role in the payment and its kind, such as
-// "payer phone".
-func (l locale) subject(role, kind string) string {
+// subjectLabel returns a label for an identifier's role and kind, such as "payer phone".
+func (l locale) subjectLabel(role, kind string) string {
 	r, _ := risk.ParseRole(role)
 	k, err := risk.ParseKind(kind)
 	if !l.chinese || err != nil && kind != "" {
@@ -86,7 +83,7 @@ func (l locale) subject(role, kind string) string {
 	return rules.RoleInChinese(r) + rules.KindInChinese(k)
 }
 
-// formatTime formats a time in the time zone of this machine. It returns an empty text for zero.
+// formatTime formats Unix milliseconds in the local time zone. Zero yields "".
 func formatTime(millis int64) string {
 	if millis == 0 {
 		return ""
@@ -103,14 +100,14 @@ func formatAnswerTime(text string) string {
 	return formatTime(t.UnixMilli())
 }
 
-// pageTemplate names the template of a page in a language.
+// pageTemplate is the key of the template cache.
 type pageTemplate struct {
 	locale
 	name string
 }
 
-// templates has the parsed templates by [pageTemplate]. Each one is parsed at its first use,
-// because parsing all of them would delay the first page too long.
+// templates caches parsed templates by [pageTemplate]. They are parsed on first use, because
+// parsing all of them would delay the first page.
 var templates sync.Map
 
 // template returns the template of a page with its layout.
@@ -118,13 +115,13 @@ func (l locale) template(name string) *template.Template {
 	key := pageTemplate{l, name}
 	parsed, ok := templates.Load(key)
 	if !ok {
-		parsed, _ = templates.LoadOrStore(key, l.parse(name)) // another page can have parsed it meanwhile
+		parsed, _ = templates.LoadOrStore(key, l.parseTemplate(name)) // another request may have parsed it first
 	}
 	return parsed.(*template.Template)
 }
 
-func (l locale) parse(name string) *template.Template {
-	functions := template.FuncMap{"t": l.translate, "word": l.word, "subject": l.subject, "clock": formatTime, "local": formatAnswerTime, "either": l.either, "ago": l.ago, "agoOf": l.agoOf, "due": l.due, "until": l.until, "short": l.short, "numbers": l.entryNumbers, "silent": func(n nodeView) string { return l.silentText(&n) }, "money": l.money, "hasIt": l.takenByText,
+func (l locale) parseTemplate(name string) *template.Template {
+	functions := template.FuncMap{"t": l.translate, "word": l.word, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.either, "ago": l.ago, "agoOf": l.agoFromRFC3339, "due": l.due, "until": l.until, "short": l.shortTime, "numbers": l.entryNumbers, "silent": func(n nodeView) string { return l.silentText(&n) }, "money": l.money, "hasIt": l.takenByText,
 		"shape": func(icon string) string { return icons[icon] }}
 	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
 }

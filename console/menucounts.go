@@ -10,17 +10,15 @@ import (
 )
 
 const (
-	// countsMaxAge is the time for which the menu shows the same numbers. They are counted earlier
-	// if the person does something.
+	// countsMaxAge is how long the menu's counts are cached. Submitting a form expires them early.
 	countsMaxAge = time.Minute
-	// countsMaxWait is the time for which a page waits for new numbers.
+	// countsMaxWait is how long a page waits for fresh counts.
 	countsMaxWait = 50 * time.Millisecond
 )
 
-// menuCounts remembers the numbers of tasks that the menu shows, by the path of the menu entry. The
-// first entry of the menu shows the number of all tasks. Every other entry shows the tasks that a
-// person does on its pages. Tasks that only need a look count in the first entry alone. Notices
-// never count; see [Console.isNotice].
+// menuCounts caches the task counts shown in the menu, keyed by the path of the menu entry. The
+// first entry counts all tasks. Each other entry counts the tasks that require action on its pages.
+// Informational notices are never counted; see [Console.isNotice].
 type menuCounts struct {
 	mu        sync.Mutex
 	numbers   map[string]int
@@ -33,41 +31,40 @@ func (m *menuCounts) set(counts map[string]int) {
 	m.numbers, m.countedAt = counts, time.Now()
 }
 
-// expire makes the next page count again.
+// expire forces a recount on the next page load.
 func (m *menuCounts) expire() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.countedAt = time.Time{}
 }
 
-// read returns the last numbers. IsOld is true if they have to be counted again. Only one of
-// several callers gets isOld as true, so that not every page counts at the same time.
-func (m *menuCounts) read() (numbers map[string]int, isOld bool) {
+// read returns the cached counts. isStale tells the caller to recount. Only one of several
+// concurrent callers sees it set, so that they do not all recount.
+func (m *menuCounts) read() (numbers map[string]int, isStale bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if isOld = time.Since(m.countedAt) >= countsMaxAge; isOld {
+	if isStale = time.Since(m.countedAt) >= countsMaxAge; isStale {
 		m.countedAt = time.Now()
 	}
-	return m.numbers, isOld
+	return m.numbers, isStale
 }
 
-// countTasks counts the tasks for the menu, and remembers the numbers. Others is the number of
-// tasks for which the inbox has no entry.
-func (c *Console) countTasks(entries []*apiv1.InboxEntry, others int) map[string]int {
-	start := c.menu[0].Path()
+// countTasks computes and caches the menu's counts. extraTasks is the number of tasks that are not
+// in the inbox.
+func (c *Console) countTasks(entries []*apiv1.InboxEntry, extraTasks int) map[string]int {
+	startPath := c.menu[0].Path()
 	entries, _ = c.splitNotices(entries)
-	// counts has the number of tasks by the path of the menu entry, and paths has the path of the
-	// menu entry by the kind of inbox entry.
-	counts, paths := map[string]int{start: len(entries) + others}, map[string]string{}
+	// counts is keyed by menu path. paths caches the menu path of each kind of inbox entry.
+	counts, paths := map[string]int{startPath: len(entries) + extraTasks}, map[string]string{}
 	for _, entry := range entries {
-		path, known := paths[entry.What]
-		if !known {
-			if at, tab := c.findMenuEntry(linkOf(entry)); tab != "" && entryKindOf(entry.What).button != lookButton {
-				path = at.Path()
+		path, ok := paths[entry.What]
+		if !ok {
+			if menuItem, tab := c.findMenuEntry(entryURL(entry)); tab != "" && lookupEntryKind(entry.What).button != lookButton {
+				path = menuItem.Path()
 			}
 			paths[entry.What] = path
 		}
-		if path != "" && path != start {
+		if path != "" && path != startPath {
 			counts[path]++
 		}
 	}
@@ -75,34 +72,33 @@ func (c *Console) countTasks(entries []*apiv1.InboxEntry, others int) map[string
 	return counts
 }
 
-// menuNumbers returns the numbers as the menu shows them.
+// menuNumbers returns the counts formatted for the menu.
 func (c *Console) menuNumbers(ctx context.Context) map[string]string {
-	if _, tab := c.findMenuEntry("inbox"); tab == "" { // the menu has no inbox, for example for an auditor
+	if _, tab := c.findMenuEntry("inbox"); tab == "" { // auditors, for example, have no inbox
 		return nil
 	}
-	counts, isOld := c.counts.read()
-	if isOld {
+	counts, isStale := c.counts.read()
+	if isStale {
 		ctx, cancel := context.WithTimeout(ctx, countsMaxWait)
 		defer cancel()
-		if entries, err := c.inboxEntries(ctx, false); err == nil { // else the last numbers stay
+		if entries, err := c.inboxEntries(ctx, false); err == nil { // on error, keep the cached counts
 			counts = c.countTasks(entries, c.otherTasks(ctx))
 		}
 	}
 	texts := map[string]string{}
 	for path, n := range counts {
 		if n > 0 {
-			texts[path] = countText(n)
+			texts[path] = formatBadgeCount(n)
 		}
 	}
 	return texts
 }
 
-// otherTasks returns the number of tasks for which the inbox has no entry. Only the hub has such
-// tasks.
+// otherTasks returns the number of tasks that are not in the inbox. Only the hub has any.
 func (c *Console) otherTasks(ctx context.Context) int {
 	if c.role != roleHub {
 		return 0
 	}
 	drafts, _ := c.node.Drafts(ctx) // without a signing key, there are no drafts to sign
-	return len(drafts) + len(silentNodes(newNodeViews(c.health.value().GetRows(), wallclock.Now())))
+	return len(drafts) + len(silentNodes(newNodeViews(c.nodeStatus.value().GetRows(), wallclock.Now())))
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// maxOfferedMonths is the number of months from which a person chooses. Institutions cannot close
-// days that are much older, so older months have no new figures.
+// maxOfferedMonths is how many months the user can choose from. Institutions cannot submit figures
+// for much older days.
 const maxOfferedMonths = 24
 
 var errNoFigureKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
@@ -33,18 +33,17 @@ type monthView struct {
 	Charts  []figures.Chart
 	Tables  []figures.Table
 	Remarks *figures.Table
-	Reading bool // the network is still counting some figures
-	Fault   *fault
+	Reading bool // some counts are still loading
+	Fault   *errorView
 }
 
-// readChosenMonth returns the figures of the month that the address names. If it names none,
-// readChosenMonth returns the newest month in which an institution has closed a day. If there is no
-// such month, it returns the last month that is over.
-func (c *Console) readChosenMonth(v *visit) (*figures.Month, error) {
+// readSelectedMonth returns the figures of the month in the URL. The default is the latest month for
+// which any institution has submitted figures or, failing that, last month.
+func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
 	if month := v.URL.Query().Get("month"); month != "" {
 		return c.readMonth(v, month)
 	}
-	months := monthsBefore(wallclock.Now())
+	months := recentMonths(wallclock.Now())
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
 		m, err := c.readMonth(v, month)
@@ -66,21 +65,21 @@ func (c *Console) readChosenMonth(v *visit) (*figures.Month, error) {
 	return c.readMonth(v, newest.Date[:len(months[0])])
 }
 
-// monthsBefore returns the months from which a person can choose, the newest first.
-func monthsBefore(now time.Time) (months []string) {
-	first := now.AddDate(0, 0, 1-now.Day())
+// recentMonths returns the selectable months, starting with the current one.
+func recentMonths(now time.Time) (months []string) {
+	firstOfMonth := now.AddDate(0, 0, 1-now.Day())
 	for i := range maxOfferedMonths {
-		months = append(months, first.AddDate(0, -i, 0).Format("2006-01"))
+		months = append(months, firstOfMonth.AddDate(0, -i, 0).Format("2006-01"))
 	}
 	return months
 }
 
 func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
-	c.keys.RLock()
-	defer c.keys.RUnlock()
+	c.keysMu.RLock()
+	defer c.keysMu.RUnlock()
 	m, err := client.MonthOf(v.Context(), c.node, month, wallclock.Now())
 	if err == nil && c.role == roleAuditor {
-		openings, openingsErr := client.LoadOpenings(c.openings)
+		openings, openingsErr := client.LoadOpenings(c.openingsPath)
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
@@ -94,30 +93,30 @@ func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
 	return m, err
 }
 
-// knownMaxAge is the time after which the counts of the network's own records are read again.
-const knownMaxAge = 5 * time.Minute
+// networkCountsMaxAge is how long the result of startNetworkCounts is cached.
+const networkCountsMaxAge = 5 * time.Minute
 
-// startCountingKnown counts checks, listings and other records of a month in the background,
-// because that can take seconds. The returned function waits for the counts, but no longer than its
-// argument. After an error there are no counts.
-func (c *Console) startCountingKnown(month string) func(time.Duration) ([]figures.Known, int64) {
+// startNetworkCounts starts counting a month's checks, listings and other network records in the
+// background, because that can take seconds. The returned function waits for the counts up to a
+// timeout. After an error the counts are empty.
+func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.Known, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {
 		return func(time.Duration) ([]figures.Known, int64) { return nil, 1 }
 	}
 	cached, _ := c.months.LoadOrStore(month, &backgroundValue[[]figures.Known]{})
-	return cached.(*backgroundValue[[]figures.Known]).refresh(knownMaxAge, c.tasks.running.Go, func() ([]figures.Known, error) {
-		ctx, stop := context.WithTimeout(c.tasks.context, requestTimeout)
-		defer stop()
-		known, _ := client.KnownOf(ctx, node, month) // the printed page shows an error
-		return known, nil
+	return cached.(*backgroundValue[[]figures.Known]).refresh(networkCountsMaxAge, c.tasks.running.Go, func() ([]figures.Known, error) {
+		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
+		defer cancel()
+		counts, _ := client.KnownOf(ctx, node, month) // the printable page reports this error
+		return counts, nil
 	})
 }
 
-// readMonthWithKnown returns the figures of a month together with counts from the network, for the
-// file and the printed page.
-func (c *Console) readMonthWithKnown(v *visit) (*figures.Month, error) {
-	m, err := c.readChosenMonth(v)
+// readMonthWithCounts returns a month's submitted figures together with the network's own counts,
+// for exports and the printable page.
+func (c *Console) readMonthWithCounts(v *visit) (*figures.Month, error) {
+	m, err := c.readSelectedMonth(v)
 	if node, ok := c.node.(client.RiskNode); ok && err == nil {
 		m.Known, err = client.KnownOf(v.Context(), node, m.Name)
 	}
@@ -132,29 +131,29 @@ func (v *visit) figuresLanguage() figures.Language {
 }
 
 func (c *Console) monthPage(v *visit) error {
-	page := &monthView{Month: v.URL.Query().Get("month"), Months: monthsBefore(wallclock.Now())}
+	page := &monthView{Month: v.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
 	status := http.StatusOK
-	if m, err := c.readChosenMonth(v); err != nil {
-		status, page.Fault = statusOf(err), v.faultOf(err)
+	if m, err := c.readSelectedMonth(v); err != nil {
+		status, page.Fault = httpStatus(err), v.explainError(err)
 	} else {
 		if page.Month = m.Name; !slices.Contains(page.Months, page.Month) {
 			page.Months = append(page.Months, page.Month)
 		}
-		l := v.figuresLanguage()
+		lang := v.figuresLanguage()
 		if m.Closed > 0 {
-			known, countedMS := c.startCountingKnown(m.Name)(startWait)
-			m.Known, page.Reading = known, countedMS == 0
+			counts, countedMS := c.startNetworkCounts(m.Name)(startWait)
+			m.Known, page.Reading = counts, countedMS == 0
 		}
 		if m.Sealed() {
-			page.Fault = v.faultOf(errSealedForOthers)
+			page.Fault = v.explainError(errSealedForOthers)
 		}
-		page.Empty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Fault == nil, m.Charts(l), m.Tables(l), m.Remarks(l)
+		page.Empty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Fault == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
 	}
-	return v.show(status, "month.html", "Month", address("month", v.URL.Query()), page)
+	return v.show(status, "month.html", "Month", pageURL("month", v.URL.Query()), page)
 }
 
-func (c *Console) monthSheet(v *visit) error {
-	m, err := c.readMonthWithKnown(v)
+func (c *Console) monthCSV(v *visit) error {
+	m, err := c.readMonthWithCounts(v)
 	if err != nil {
 		return err
 	}
@@ -169,7 +168,7 @@ func (c *Console) monthSheet(v *visit) error {
 }
 
 func (c *Console) monthWorkbook(v *visit) error {
-	m, err := c.readMonthWithKnown(v)
+	m, err := c.readMonthWithCounts(v)
 	if err != nil {
 		return err
 	}
@@ -183,11 +182,11 @@ func (c *Console) monthWorkbook(v *visit) error {
 	return nil
 }
 
-// monthPrinted shows the page that `risknet report month --out` writes. Its style is inside the
-// page, which the console's other pages do not allow. So the response allows this one style by its
-// hash.
-func (c *Console) monthPrinted(v *visit) error {
-	m, err := c.readMonthWithKnown(v)
+// monthPrintPage serves the page that `risknet report month --out` writes. That page has inline CSS,
+// which the console's Content-Security-Policy forbids. This response therefore allows that one
+// style sheet by its hash.
+func (c *Console) monthPrintPage(v *visit) error {
+	m, err := c.readMonthWithCounts(v)
 	if err != nil {
 		return err
 	}

@@ -74,10 +74,10 @@ func TestMonthShowsClosedDays(t *testing.T) {
 			t.Errorf("the page has unescaped markup from the data: %s", page)
 		}
 	}
-	sheet := p.read(200, "month.csv")
-	wantNoControls(t, sheet)
-	if wantTexts(t, sheet, "'=cmd()|"); strings.Contains(sheet, "\n=cmd") || strings.Contains(sheet, ",=cmd") || strings.Contains(sheet, ",\"=cmd") {
-		t.Errorf("the name of an institution is a formula: %s", sheet)
+	table := p.read(200, "month.csv")
+	wantNoControls(t, table)
+	if wantTexts(t, table, "'=cmd()|"); strings.Contains(table, "\n=cmd") || strings.Contains(table, ",=cmd") || strings.Contains(table, ",\"=cmd") {
+		t.Errorf("the name of an institution is a formula: %s", table)
 	}
 	book, err := excelize.OpenReader(strings.NewReader(p.read(200, "month.xlsx")))
 	if err != nil {

@@ -8,29 +8,28 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// names has the names of institutions by their reporting ids.
-type names map[string]string
+// nameMap maps pseudonymous reporter ids to display names.
+type nameMap map[string]string
 
-// namesOf returns the institutions' names, as far as openings.txt proves them. The hub and the
-// auditor have that file. Members see other institutions as letters, and an institution's letter
-// never changes.
-func (c *Console) namesOf(v *visit) (names, error) {
-	list, err := c.node.Institutions(v.Context())
+// loadNames returns a display name for every institution. The hub and auditors get real names from
+// openings.txt. Members see other institutions only as stable letters, such as "institution B".
+func (c *Console) loadNames(v *visit) (nameMap, error) {
+	institutions, err := c.node.Institutions(v.Context())
 	if err != nil {
 		return nil, err
 	}
 	var openings []client.NamedOpening
-	if c.openings != "" {
-		if openings, err = client.LoadOpenings(c.openings); err != nil {
+	if c.openingsPath != "" {
+		if openings, err = client.LoadOpenings(c.openingsPath); err != nil {
 			return nil, err
 		}
 	}
-	return v.nameAll(list, openings, c.node.Profile()), nil
+	return v.buildNames(institutions, openings, c.node.Profile()), nil
 }
 
-func (l locale) nameAll(list []*apiv1.Institution, openings []client.NamedOpening, profile *client.Profile) names {
-	reporterNames, letters := names{}, client.InstitutionLetters(list)
-	for _, institution := range list {
+func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedOpening, profile *client.Profile) nameMap {
+	reporterNames, letters := nameMap{}, client.InstitutionLetters(institutions)
+	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.translate("institution %s", letters[institution.Reporter])
 		if index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Opens(institution) }); index >= 0 {
 			reporterNames[institution.Reporter] = openings[index].Name
@@ -42,5 +41,5 @@ func (l locale) nameAll(list []*apiv1.Institution, openings []client.NamedOpenin
 	return reporterNames
 }
 
-// nameOf returns the name of an institution, or its reporting id if the name is not known.
-func (n names) nameOf(reporter string) string { return cmp.Or(n[reporter], reporter) }
+// displayName returns an institution's display name, or the reporter id if it is unknown.
+func (n nameMap) displayName(reporter string) string { return cmp.Or(n[reporter], reporter) }

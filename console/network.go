@@ -14,35 +14,34 @@ import (
 )
 
 const (
-	// staleAfter is the age from which the console shows a node's answers as stale. The node itself
-	// can have another limit in its setting stale.max_age.
+	// staleAfter is the data age at which the console flags a node as stale. The node's own limit,
+	// stale.max_age, may differ.
 	staleAfter = 30 * time.Second
-	// renewWithin is the time before its end in which a certificate should be replaced.
+	// renewWithin is how long before expiry a certificate should be replaced.
 	renewWithin = 30 * 24 * time.Hour
 )
 
-// networkView is the page that shows whether the nodes are reliable.
+// networkView is the page that shows the health of the nodes.
 type networkView struct {
 	Notices  []string // reasons to doubt the answers of some nodes
 	Hub      []string // problems that the hub has to solve
 	Nodes    []nodeView
-	Silences []string // ended periods in which nodes did not answer
+	Silences []string // past outages
 	RulesOff []string // rules that the hub has turned off
-	Ends     []expiry // certificates and keys, the next to end first
+	Ends     []expiry // certificates and keys, earliest expiry first
 }
 
 type nodeView struct {
 	*apiv1.StatusRow
 	Down, Stale   bool
-	Ending        bool // its certificate ends soon
+	Ending        bool // its certificate expires soon
 	Root, Age     string
-	InForce       string // number of listings in force, or an upper limit: "≤ 41"
-	SilentMS      int64  // since when the node does not answer; 0 if not known
-	Earlier       bool   // it was perhaps silent before SilentMS, too
-	HasLastAnswer bool   // it is down, and the data is from its last answer
+	InForce       string // listings in force, or an upper bound such as "≤ 41"
+	SilentMS      int64  // when the outage began; 0 if unknown
+	Earlier       bool   // the outage may have begun before SilentMS
+	HasLastAnswer bool   // it is down, and the row shows its last status
 }
 
-// newNodeViews prepares the rows of a status.
 func newNodeViews(rows []*apiv1.StatusRow, now time.Time) (nodes []nodeView) {
 	for _, r := range rows {
 		nodes = append(nodes, newNodeView(r, now))
@@ -52,7 +51,7 @@ func newNodeViews(rows []*apiv1.StatusRow, now time.Time) (nodes []nodeView) {
 
 func newNodeView(r *apiv1.StatusRow, now time.Time) nodeView {
 	age := time.Duration(min(r.AgeMs, int64(1<<62/time.Millisecond))) * time.Millisecond
-	n := nodeView{StatusRow: r, Down: r.Role == "down", Root: hex.EncodeToString(r.Root), Age: ageText(age)}
+	n := nodeView{StatusRow: r, Down: r.Role == "down", Root: hex.EncodeToString(r.Root), Age: formatAge(age)}
 	n.Stale = !n.Down && age > staleAfter
 	if n.InForce = "≤ " + strconv.FormatUint(r.Listings, 10); r.InForce != nil {
 		n.InForce = strconv.FormatUint(*r.InForce, 10)
@@ -61,9 +60,9 @@ func newNodeView(r *apiv1.StatusRow, now time.Time) nodeView {
 	return n
 }
 
-// ageText formats the age of a node's data. It returns an empty text if the data was never known to
-// be complete.
-func ageText(age time.Duration) string {
+// formatAge formats the age of a node's data. A huge age means that the node has never been up to
+// date, and yields "".
+func formatAge(age time.Duration) string {
 	switch {
 	case age > 100*365*24*time.Hour:
 		return ""
@@ -78,24 +77,24 @@ func (c *Console) networkPage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	c.silences.record(status.Rows, wallclock.Now())
+	c.outages.record(status.Rows, wallclock.Now())
 	page := &networkView{Nodes: newNodeViews(status.Rows, wallclock.Now())}
-	c.silences.addTo(page.Nodes)
-	page.Silences, page.RulesOff = c.silences.describeEnded(v.locale, page.Nodes), v.describeRulesOff(page.Nodes)
+	c.outages.annotate(page.Nodes)
+	page.Silences, page.RulesOff = c.outages.describeEnded(v.locale, page.Nodes), v.describeRulesOff(page.Nodes)
 	if page.Ends, err = c.findExpiries(v, page.Nodes); err != nil {
 		return err
 	}
-	reporterNames, _ := c.namesOf(v) // without names, the ids stay
+	reporterNames, _ := c.loadNames(v) // on error, the ids are shown
 	for _, warning := range status.Warnings {
 		page.Hub = append(page.Hub, v.alarmText(reporterNames.replaceIDs(warning)))
 	}
 	if reporter := c.node.Profile().Reporter; reporter != "" {
-		own, err := c.node.FindInstitution(v.Context(), reporter)
+		institution, err := c.node.FindInstitution(v.Context(), reporter)
 		if err != nil {
 			return err
 		}
-		if own.Stage != risk.StageLive.String() {
-			page.Notices = append(page.Notices, v.translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", v.word(own.Stage)))
+		if institution.Stage != risk.StageLive.String() {
+			page.Notices = append(page.Notices, v.translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", v.word(institution.Stage)))
 		}
 	}
 	for _, n := range page.Nodes {
@@ -129,19 +128,19 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 	return notices
 }
 
-func (c *Console) networkSheet(v *visit) error {
+func (c *Console) networkCSV(v *visit) error {
 	status, err := c.node.NetworkStatus(v.Context())
 	if err != nil {
 		return err
 	}
-	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	sheet := [][]string{{v.translate("Node"), v.translate("Institution"), v.translate("Role"), v.translate("Ledger size"), v.translate("Root"), v.translate("Lag"), v.translate("Age"), v.translate("Listings in force"), v.translate("Rule set"), v.translate("Certificate ends")}}
+	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	table := [][]string{{v.translate("Node"), v.translate("Institution"), v.translate("Role"), v.translate("Ledger size"), v.translate("Root"), v.translate("Lag"), v.translate("Age"), v.translate("Listings in force"), v.translate("Rule set"), v.translate("Certificate ends")}}
 	for _, n := range newNodeViews(status.Rows, wallclock.Now()) {
 		row := []string{n.Name, n.Institution, n.Role}
 		if !n.Down {
-			row = append(row, number(n.Size), n.Root, number(n.Lag), n.Age, n.InForce, number(uint64(n.RulesVersion)), apiv1.Moment(n.CertificateExpiresAtMs))
+			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.InForce, formatUint(uint64(n.RulesVersion)), apiv1.Moment(n.CertificateExpiresAtMs))
 		}
-		sheet = append(sheet, append(row, make([]string, len(sheet[0])-len(row))...))
+		table = append(table, append(row, make([]string, len(table[0])-len(row))...))
 	}
-	return v.sendSheet("network", sheet)
+	return v.sendCSV("network", table)
 }

@@ -10,34 +10,34 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newcomerView has the forms to admit an institution.
+// newcomerView holds the forms for admitting an institution.
 type newcomerView struct {
 	Name    string
 	Role    field
-	Missing int // number of other persons who must sign an immediate admission
+	Missing int // further signatures needed to admit it at once
 	Keys    []nextSigner
-	Fault   *fault
+	Fault   *errorView
 }
 
 func (c *Console) newcomerPage(v *visit) error { return c.showNewcomer(v, nil) }
 
-func (c *Console) showNewcomer(v *visit, fault error) error {
+func (c *Console) showNewcomer(v *visit, formErr error) error {
 	author, err := c.node.Author(v.Context())
 	if err != nil {
 		return err
 	}
-	others, _ := c.otherKeys(v, author) // if the keys are needed, carryOut returns the error
-	page := &newcomerView{Name: v.PostForm.Get("name"), Missing: max(0, others.missingCount), Keys: others.choices(), Fault: v.faultOf(fault),
+	cosignerKeys, _ := c.findCosignerSet(v, author) // submitOrder reports this error if it matters
+	page := &newcomerView{Name: v.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: v.explainError(formErr),
 		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Words: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "newcomer.html", "Take in an institution", "institutions/new", page)
 }
 
-func (c *Console) takeInInstitution(v *visit) error {
-	text, file, err := v.upload("file", maxForm)
+func (c *Console) admitInstitution(v *visit) error {
+	text, fileName, err := v.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (c *Console) takeInInstitution(v *visit) error {
 	case v.PostForm.Get("do") == "send":
 		err = c.sendApplication(v, name, text)
 	default:
-		err = c.draftOrAdmit(v, name, file, text)
+		err = c.draftOrAdmit(v, name, fileName, text)
 	}
 	if err != nil {
 		return c.showNewcomer(v, err)
@@ -58,10 +58,10 @@ func (c *Console) takeInInstitution(v *visit) error {
 	return nil
 }
 
-// draftOrAdmit returns the application as a file for the applicant to sign. Or it admits the
-// institution at once, without the stages of an admission.
-func (c *Console) draftOrAdmit(v *visit, name, file string, text []byte) error {
-	key, err := client.ReadPublicKey(file, text)
+// draftOrAdmit serves an application file for the applicant to sign. If the user chose "admit", it
+// instead admits the institution at once, skipping the admission stages.
+func (c *Console) draftOrAdmit(v *visit, name, fileName string, text []byte) error {
+	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {
 		return fmt.Errorf("file: %w", err)
 	}
@@ -71,13 +71,13 @@ func (c *Console) draftOrAdmit(v *visit, name, file string, text []byte) error {
 	}
 	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
 	if v.PostForm.Get("do") == "admit" {
-		return c.carryOut(v, &hubOrder{needsQuorum: true, back: "institutions"}, func(author *client.Author) error {
+		return c.submitOrder(v, &hubOrder{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
 			opening, _, err := client.Admit(v.Context(), author, admission)
-			if _, drafted := errors.AsType[*client.DraftedError](err); err != nil && !drafted {
+			if _, isDraft := errors.AsType[*client.DraftedError](err); err != nil && !isDraft {
 				return err
 			}
-			if openingErr := client.AddOpening(c.openings, client.NamedOpening{Opening: opening, Name: name}); openingErr != nil {
-				return openingErr // without the salt, nobody could prove the institution's name
+			if openingErr := client.AddOpening(c.openingsPath, client.NamedOpening{Opening: opening, Name: name}); openingErr != nil {
+				return openingErr // losing the opening would make the name unprovable
 			}
 			return err
 		})
@@ -100,8 +100,8 @@ func (c *Console) draftOrAdmit(v *visit, name, file string, text []byte) error {
 	return nil
 }
 
-// sendApplication sends an application that the applicant has signed. It then adds the
-// institution's name to openings.txt.
+// sendApplication submits an application signed by the applicant. It then records the institution's
+// name in openings.txt, which links names to reporter ids.
 func (c *Console) sendApplication(v *visit, name string, text []byte) error {
 	application, params, err := client.ParseApplication(text)
 	if err != nil {
@@ -118,7 +118,7 @@ func (c *Console) sendApplication(v *visit, name string, text []byte) error {
 		return err
 	}
 	opening := client.NamedOpening{Opening: client.Opening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
-	if err := client.AddOpening(c.openings, opening); err != nil {
+	if err := client.AddOpening(c.openingsPath, opening); err != nil {
 		return err
 	}
 	return v.redirect("institutions/" + params.Reporter.String())

@@ -6,23 +6,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newsLine is a sentence on a start page that says whether a period was as usual.
+// newsLine is the headline of a start page. It states whether a period was normal.
 type newsLine struct {
 	Head  string
 	Odd   bool // something was unusual
 	Parts []newsPart
 }
 
-// newsPart is a part of the sentence in a newsLine. It is about one event, or about several events
-// of one kind. Before is the punctuation in front of it.
+// newsPart is a fragment of a newsLine about one kind of event. Before is the punctuation that
+// precedes it.
 type newsPart struct{ Before, Text, Link string }
 
-// newNewsLine returns a sentence about unusual and usual events. The sentence begins with the text
-// unusual if there are unusual events, and with the text usual if there are none.
-func (l locale) newNewsLine(usual, unusual string, unusualParts, usualParts []newsPart) *newsLine {
-	line := &newsLine{Head: usual}
+// newNewsLine joins the parts into a headline. It starts with unusualHead if there are unusual
+// parts, and with usualHead otherwise.
+func (l locale) newNewsLine(usualHead, unusualHead string, unusualParts, usualParts []newsPart) *newsLine {
+	line := &newsLine{Head: usualHead}
 	if len(unusualParts) > 0 {
-		line.Head, line.Odd = unusual, true
+		line.Head, line.Odd = unusualHead, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
 		switch p.Before = l.either(", ", "，"); {
@@ -38,21 +38,20 @@ func (l locale) newNewsLine(usual, unusual string, unusualParts, usualParts []ne
 	return line
 }
 
-// entryNews has the numbers of entries in a part of the ledger, by what they did.
-type entryNews struct {
-	refused, undone, rollbacks int // these are unusual
+// entryCounts counts ledger entries by category.
+type entryCounts struct {
+	refused, undone, rollbacks int // these count as unusual
 	rules, institutions, other int
 }
 
-// ruleChangeKinds are the kinds of commands that change the rules in force. admissionKinds belong
-// to the admission of an institution.
+// Command kinds that change the active rules, and kinds that belong to an institution's admission.
 var (
 	ruleChangeKinds = []string{risk.KindActivateRules.String(), risk.KindStageRules.String(), risk.KindRestoreRules.String(), risk.KindSwitchRule.String()}
 	admissionKinds  = []string{risk.KindApply.String(), risk.KindAdmit.String(), risk.KindAdvance.String()}
 )
 
 // add counts an entry by the kind of its command.
-func (n *entryNews) add(kind string, refused bool) {
+func (n *entryCounts) add(kind string, refused bool) {
 	switch {
 	case refused:
 		n.refused++
@@ -77,17 +76,17 @@ func (v *visit) countNews(n int, text phrase, page string) []newsPart {
 	return []newsPart{{Text: v.withCount(text, n), Link: v.link(page)}}
 }
 
-// unusualNews returns the entries that an auditor or the hub should look at.
-func (v *visit) unusualNews(n *entryNews) []newsPart {
+// unusualNews describes the entries that an auditor or the hub should review.
+func (v *visit) unusualNews(n *entryCounts) []newsPart {
 	return slices.Concat(
 		v.countNews(n.undone, phrase{"%d imports taken back", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
 		v.countNews(n.rollbacks, phrase{"%d rollbacks of the rules", "规则集回退 %d 次"}, "rules"),
-		v.countNews(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntries))
+		v.countNews(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
 }
 
-// refusedEntries is the page with the commands that the network has refused.
-const refusedEntries = "ledger?result=refused"
+// refusedEntriesURL is the URL of the list of refused commands.
+const refusedEntriesURL = "ledger?result=refused"
 
-func (v *visit) ruleNews(n *entryNews) []newsPart {
+func (v *visit) ruleNews(n *entryCounts) []newsPart {
 	return v.countNews(n.rules, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
 }

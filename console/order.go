@@ -20,11 +20,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sendTimeout is the time for which a page tries to send a command.
+// sendTimeout is how long a page keeps trying to send a command.
 const sendTimeout = 20 * time.Second
 
-// author returns an author that signs commands for the profile, and tries to send them for
-// sendTimeout.
+// author returns a signer for the profile that gives up sending after sendTimeout.
 func (v *visit) author() (*client.Author, error) {
 	author, err := v.console.node.Author(v.Context())
 	if err == nil {
@@ -33,24 +32,24 @@ func (v *visit) author() (*client.Author, error) {
 	return author, err
 }
 
-// hubOrder is a command that affects the whole network. Before a person signs it, a page describes
-// its effects. The second signer reads the same description.
+// hubOrder is a command by the hub that affects the whole network. The user reviews its effects on
+// a page before signing, and a second signer sees the same description.
 type hubOrder struct {
 	params      risk.Params
 	needsQuorum bool               // several keys of the hub must sign
-	trial       *client.DraftTrial // trial of the rule set in this console; nil if there was none
+	trial       *client.DraftTrial // this console's trial of the rule set, or nil
 	Title       string
-	action      string   // address of the page that shows and signs the command
-	back        string   // address of the page that shows the result
+	action      string   // URL of the page that shows and signs the command
+	resultURL   string   // URL of the page that shows the result
 	hidden      []field  // all values of the command, in hidden fields
-	fields      []field  // the values that a person can change
-	notes       []string // warnings that package explain does not have
-	fault       error
-	afterSend   func(context.Context) error // called after the network has accepted it; or nil
+	fields      []field  // the values that the user can edit
+	notes       []string // warnings in addition to those of package explain
+	err         error
+	afterSend   func(context.Context) error // optional; called once the command is accepted
 }
 
-// valuesHash returns a hash of the values and notes on the page. The button that signs sends it
-// back. If a value was changed after the page was shown, the hash differs, and nothing is signed.
+// valuesHash returns a hash of the values and notes shown. The form posts it back, so that nothing
+// is signed if a value was edited after the page was rendered.
 func (o *hubOrder) valuesHash() string {
 	hash := sha256.New()
 	for _, f := range o.hidden {
@@ -62,32 +61,32 @@ func (o *hubOrder) valuesHash() string {
 	return hex.EncodeToString(hash.Sum(nil))
 }
 
-// address returns the address of the page that shows the order.
-func (o *hubOrder) address() string {
+// url returns the URL of the page that shows the order.
+func (o *hubOrder) url() string {
 	values := url.Values{}
 	for _, f := range o.hidden {
 		if f.Name != "active" && f.Name != "quorate" {
 			values.Add(f.Name, f.Value)
 		}
 	}
-	return address(o.action, values)
+	return pageURL(o.action, values)
 }
 
 var errFieldsChanged = errors.New("fields: were changed, so nothing is signed yet; read what the command does now, and sign then")
 
-// deedView describes the effects of a command.
-type deedView struct {
+// effectView describes the effects of a command.
+type effectView struct {
 	Head     string
 	Details  []string
 	Warnings []string
-	Set      uint32 // rule set that becomes active for the first time; 0 for none
+	Set      uint32 // rule set being activated for the first time, or 0
 	Trial    string
 	CanTry   bool      // the command can be tried on past payments
-	Change   *diffView // changed rules; nil if there are none or a set is unreadable
+	Change   *diffView // rule changes; nil if none or if a set is unreadable
 }
 
-func (l locale) deedOf(d *explain.Deed) deedView {
-	out := deedView{Set: d.Set, Trial: d.Trial, CanTry: d.Trial != ""}
+func (l locale) newEffectView(d *explain.Deed) effectView {
+	out := effectView{Set: d.Set, Trial: d.Trial, CanTry: d.Trial != ""}
 	if d.Trial == explain.NotTried {
 		out.Trial = ""
 	}
@@ -104,7 +103,7 @@ func (l locale) deedOf(d *explain.Deed) deedView {
 	return out
 }
 
-// format returns a text in the language of the page.
+// format returns t in the page's language.
 func (l locale) format(t explain.Text) string { return t.In(l.chinese, l.term) }
 
 func (l locale) formatAll(texts []explain.Text) (out []string) {
@@ -115,7 +114,7 @@ func (l locale) formatAll(texts []explain.Text) (out []string) {
 }
 
 func (c *Console) explainer(v *visit, subjects ...*explain.Subject) (*explain.Explainer, error) {
-	openings, err := client.LoadOpenings(c.openings)
+	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
 		return nil, err
 	}
@@ -123,36 +122,36 @@ func (c *Console) explainer(v *visit, subjects ...*explain.Subject) (*explain.Ex
 }
 
 type orderView struct {
-	Deed   deedView // Head is empty until the person has filled in the fields
+	Deed   effectView // Head is empty until the user has filled in the fields
 	Action string
 	Read   string  // see valuesHash
-	Fields []field // fields that the person can change
-	Fixed  []field // fields that the person cannot change
-	// Missing is the number of other persons who have to sign. Keys are the keys from which the
-	// next signers are chosen. It is empty if all keys have to sign.
+	Fields []field // editable fields
+	Fixed  []field // read-only fields
+	// Missing is the number of further signatures needed. Keys lists the candidates for them, and
+	// is empty if every key must sign.
 	Missing int
 	Keys    []nextSigner
-	Fault   *fault
+	Fault   *errorView
 }
 
 func (v *visit) showOrder(order *hubOrder) error {
 	c := v.console
-	page := orderView{Action: order.action, Read: order.valuesHash(), Fields: order.fields, Fault: v.faultOf(order.fault)}
+	page := orderView{Action: order.action, Read: order.valuesHash(), Fields: order.fields, Fault: v.explainError(order.err)}
 	if order.params != nil {
 		explainer, err := c.explainer(v)
 		if err != nil {
 			return err
 		}
-		deed, err := explainer.Command(v.Context(), &risk.Command{Params: order.params}, nil)
+		effect, err := explainer.Command(v.Context(), &risk.Command{Params: order.params}, nil)
 		if err != nil {
 			return err
 		}
-		page.Deed = v.deedOf(&deed)
+		page.Deed = v.newEffectView(&effect)
 		page.Deed.Warnings = append(page.Deed.Warnings, order.notes...)
-		page.Deed.Change = c.changeOf(v, order.params)
+		page.Deed.Change = c.ruleChanges(v, order.params)
 	}
 	for _, f := range order.hidden {
-		if !slices.ContainsFunc(order.fields, func(open field) bool { return open.Name == f.Name }) {
+		if !slices.ContainsFunc(order.fields, func(editable field) bool { return editable.Name == f.Name }) {
 			page.Fixed = append(page.Fixed, f)
 		}
 	}
@@ -164,23 +163,23 @@ func (v *visit) showOrder(order *hubOrder) error {
 		if err != nil {
 			return err
 		}
-		others, err := c.otherKeys(v, author)
-		if err != nil && order.fault == nil {
-			order.fault, page.Fault = err, v.faultOf(err)
+		candidates, err := c.findCosignerSet(v, author)
+		if err != nil && order.err == nil {
+			order.err, page.Fault = err, v.explainError(err)
 		}
-		page.Missing, page.Keys = max(0, others.missingCount), others.choices()
+		page.Missing, page.Keys = max(0, candidates.missingCount), candidates.choices()
 	}
 	status := http.StatusOK
-	if order.fault != nil {
-		status = statusOf(order.fault)
+	if order.err != nil {
+		status = httpStatus(order.err)
 	}
-	return v.show(status, "order.html", order.Title, order.address(), page)
+	return v.show(status, "order.html", order.Title, order.url(), page)
 }
 
-// changeOf compares the active rules with the rule set that a command activates. It returns nil for
-// other commands, and if this program cannot read one of the sets. Such a set can still be
-// restored.
-func (c *Console) changeOf(v *visit, params risk.Params) *diffView {
+// ruleChanges compares the active rules with the rule set that a command activates. It returns nil for
+// other commands. It also returns nil if either set is unreadable, because that must not prevent a
+// rollback.
+func (c *Console) ruleChanges(v *visit, params risk.Params) *diffView {
 	var from, to uint32
 	switch p := params.(type) {
 	case *risk.RestoreRules:
@@ -195,51 +194,52 @@ func (c *Console) changeOf(v *visit, params risk.Params) *diffView {
 	if from == 0 || to == 0 {
 		return nil
 	}
-	_, before, err := c.readSet(v, from)
+	_, before, err := c.readRuleSet(v, from)
 	if err != nil {
 		return nil
 	}
-	_, after, err := c.readSet(v, to)
+	_, after, err := c.readRuleSet(v, to)
 	if err != nil {
 		return nil
 	}
-	return v.diffOf(before, after)
+	return v.diffRuleSets(before, after)
 }
 
-// otherKeys has the keys of the hub that can sign in addition to the keys of the author.
-type otherKeys struct {
-	missingCount int       // how many of them must sign; 0 or less if none must
+// cosignerSet describes the hub's signing keys that are not in the user's profile.
+type cosignerSet struct {
+	missingCount int       // signatures still needed; may be zero or negative
 	inUse        []risk.ID // all keys that can sign
-	defaultKeys  []risk.ID // chosen if the person chooses none; see [client.FirstSigners]
+	defaultKeys  []risk.ID // used if the user selects none
 }
 
-// nextSigner is a key that a person can choose as the next signer.
+// nextSigner is a key that the user can select as a cosigner.
 type nextSigner struct {
 	ID    string
 	Usual bool
 }
 
-// choices returns the keys from which a person chooses the next signers. It returns none if all of
-// them must sign, or if no other key must.
-func (k otherKeys) choices() (list []nextSigner) {
+// choices returns the keys that the user can select as cosigners. It returns nil if there is no
+// choice to make, because all or none of them must sign.
+func (k cosignerSet) choices() (signers []nextSigner) {
 	if k.missingCount <= 0 || len(k.inUse) <= k.missingCount {
 		return nil
 	}
 	for _, id := range k.inUse {
-		list = append(list, nextSigner{ID: id.String(), Usual: len(k.defaultKeys) == k.missingCount && slices.Contains(k.defaultKeys, id)})
+		signers = append(signers, nextSigner{ID: id.String(), Usual: len(k.defaultKeys) == k.missingCount && slices.Contains(k.defaultKeys, id)})
 	}
-	return list
+	return signers
 }
 
-// otherKeys finds the keys that can sign beside the author's. It is an error if too few are in use.
-func (c *Console) otherKeys(v *visit, author *client.Author) (k otherKeys, err error) {
+// findCosignerSet returns the keys that can cosign for author. It fails if there are too few to reach the
+// threshold.
+func (c *Console) findCosignerSet(v *visit, author *client.Author) (set cosignerSet, err error) {
 	network, err := c.node.Network(v.Context())
 	if err != nil {
-		return k, err
+		return set, err
 	}
 	institutions, err := c.node.Institutions(v.Context())
 	if err != nil {
-		return k, err
+		return set, err
 	}
 	var institutionKeys []*apiv1.AuthorKey
 	for _, institution := range institutions {
@@ -250,38 +250,37 @@ func (c *Console) otherKeys(v *visit, author *client.Author) (k otherKeys, err e
 	ownKeys, now := author.KeyIDs(), wallclock.Now()
 	inUse, err := client.KeysInUse(institutionKeys, now)
 	if err != nil {
-		return k, err
+		return set, err
 	}
-	k.defaultKeys = client.FirstSigners(institutionKeys, ownKeys, int(network.Threshold), now)
-	k.inUse = slices.DeleteFunc(inUse, func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
-	if k.missingCount = int(network.Threshold) - len(ownKeys); k.missingCount > len(k.inUse) {
-		return otherKeys{}, errors.New(v.translate("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)", k.missingCount, len(k.inUse)))
+	set.defaultKeys = client.FirstSigners(institutionKeys, ownKeys, int(network.Threshold), now)
+	set.inUse = slices.DeleteFunc(inUse, func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
+	if set.missingCount = int(network.Threshold) - len(ownKeys); set.missingCount > len(set.inUse) {
+		return cosignerSet{}, errors.New(v.translate("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)", set.missingCount, len(set.inUse)))
 	}
-	return k, nil
+	return set, nil
 }
 
-// cosigners returns the keys that sign a command after the author. It returns none if the author's
-// own keys are enough.
+// cosigners returns the keys that must sign after author, or nil if author's own keys suffice.
 func (c *Console) cosigners(v *visit, author *client.Author) ([]risk.ID, error) {
-	others, err := c.otherKeys(v, author)
-	if err != nil || others.missingCount <= 0 {
+	candidates, err := c.findCosignerSet(v, author)
+	if err != nil || candidates.missingCount <= 0 {
 		return nil, err
 	}
-	if len(others.inUse) == others.missingCount {
-		return others.inUse, nil
+	if len(candidates.inUse) == candidates.missingCount {
+		return candidates.inUse, nil
 	}
 	var chosen []risk.ID
 	for _, text := range v.PostForm["cosigner"] {
 		id, err := risk.ParseID(text)
-		if err == nil && slices.Contains(others.inUse, id) && !slices.Contains(chosen, id) {
+		if err == nil && slices.Contains(candidates.inUse, id) && !slices.Contains(chosen, id) {
 			chosen = append(chosen, id)
 		}
 	}
 	if len(v.PostForm["cosigner"]) == 0 {
-		chosen = others.defaultKeys
+		chosen = candidates.defaultKeys
 	}
-	if len(chosen) != others.missingCount {
-		return nil, errors.New(v.translate("cosigner: choose who signs next: %d of the keys", others.missingCount))
+	if len(chosen) != candidates.missingCount {
+		return nil, errors.New(v.translate("cosigner: choose who signs next: %d of the keys", candidates.missingCount))
 	}
 	return chosen, nil
 }
@@ -289,11 +288,11 @@ func (c *Console) cosigners(v *visit, author *client.Author) ([]risk.ID, error) 
 // signOrder signs a command and sends it. If others must sign too, the node stores it as a draft
 // until they have signed.
 func (c *Console) signOrder(v *visit, order *hubOrder) error {
-	if read := v.PostForm.Get("read"); order.params == nil || len(order.fields) > 0 && read != order.valuesHash() {
-		if read == "" && order.fault == nil { // the person has asked to read it again
-			return v.redirect(order.address())
+	if postedHash := v.PostForm.Get("read"); order.params == nil || len(order.fields) > 0 && postedHash != order.valuesHash() {
+		if postedHash == "" && order.err == nil { // the user asked for a fresh preview
+			return v.redirect(order.url())
 		}
-		order.fault = cmp.Or(order.fault, errFieldsChanged)
+		order.err = cmp.Or(order.err, errFieldsChanged)
 		return v.showOrder(order)
 	}
 	send := func(author *client.Author) error {
@@ -303,20 +302,21 @@ func (c *Console) signOrder(v *visit, order *hubOrder) error {
 		}
 		return err
 	}
-	err := c.carryOut(v, order, send)
+	err := c.submitOrder(v, order, send)
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Result == risk.NeedsCosigner.String() && !order.needsQuorum {
-		order.needsQuorum, order.hidden = true, append(order.hidden, field{Name: "quorate", Value: "yes"}) // more signatures needed
+		order.needsQuorum, order.hidden = true, append(order.hidden, field{Name: "quorate", Value: "yes"}) // retry with cosigners
 	}
 	if err != nil {
-		order.fault = err
+		order.err = err
 		return v.showOrder(order)
 	}
 	return nil
 }
 
-// commentOf returns the person's comment on a draft. If the draft is about an institution, it adds
-// the institution's line of openings.txt, because the second signer's file can lack it.
-func (c *Console) commentOf(v *visit, draft *client.CommandDraft) string {
+// draftComment returns the user's comment for a draft. For a draft about an institution, it appends
+// that institution's line from openings.txt. The line proves which name belongs to the reporter id,
+// and the second signer may not have it yet.
+func (c *Console) draftComment(v *visit, draft *client.CommandDraft) string {
 	comment := strings.TrimSpace(v.PostForm.Get("why"))
 	reporter := risk.ID{}
 	commands, _ := draft.Commands()
@@ -328,7 +328,7 @@ func (c *Console) commentOf(v *visit, draft *client.CommandDraft) string {
 	case *risk.Admit:
 		reporter = p.Reporter
 	}
-	openings, _ := client.LoadOpenings(c.openings)
+	openings, _ := client.LoadOpenings(c.openingsPath)
 	for _, o := range openings {
 		if fullComment := strings.TrimSpace(comment + "\n" + o.String()); o.Reporter == reporter && len(fullComment) <= risk.MaxTextBytes {
 			return fullComment
@@ -337,19 +337,19 @@ func (c *Console) commentOf(v *visit, draft *client.CommandDraft) string {
 	return comment
 }
 
-// saveOpenings adds the names in a draft's comment to openings.txt, if the ledger proves them.
+// saveOpenings copies the openings in a draft's comment to openings.txt, if they match the ledger.
 func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
 	draftOpenings, _ := client.OpeningsIn(draft.Comment)
-	if len(draftOpenings) == 0 || c.openings == "" {
+	if len(draftOpenings) == 0 || c.openingsPath == "" {
 		return nil
 	}
-	list, err := c.node.Institutions(v.Context())
+	institutions, err := c.node.Institutions(v.Context())
 	if err != nil {
 		return err
 	}
 	for _, o := range draftOpenings {
-		if slices.ContainsFunc(list, o.Opens) {
-			if err := client.AddOpening(c.openings, o); err != nil {
+		if slices.ContainsFunc(institutions, o.Opens) {
+			if err := client.AddOpening(c.openingsPath, o); err != nil {
 				return err
 			}
 		}
@@ -357,10 +357,9 @@ func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
 	return nil
 }
 
-// carryOut calls send with an author, and then redirects to the next page. If other keys must sign
-// too, it first saves the command as a draft at the node. If it returns an error, the caller has to
-// answer the request.
-func (c *Console) carryOut(v *visit, order *hubOrder, send func(*client.Author) error) error {
+// submitOrder calls send and redirects to the next page. If more signatures are needed, the command is
+// saved on the node as a draft instead of being sent. On error, submitOrder writes no response.
+func (c *Console) submitOrder(v *visit, order *hubOrder, send func(*client.Author) error) error {
 	author, err := v.author()
 	if err != nil {
 		return err
@@ -382,9 +381,9 @@ func (c *Console) carryOut(v *visit, order *hubOrder, send func(*client.Author) 
 	case err != nil:
 		return err
 	default:
-		return v.redirect(order.back)
+		return v.redirect(order.resultURL)
 	}
-	draftedErr.Draft.Comment = c.commentOf(v, draftedErr.Draft)
+	draftedErr.Draft.Comment = c.draftComment(v, draftedErr.Draft)
 	if err := c.node.PutDraft(v.Context(), draftedErr.Draft); err != nil {
 		return fmt.Errorf("draft: %w", err)
 	}

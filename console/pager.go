@@ -8,24 +8,23 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// pager shows a long table a page at a time.
+// pager splits a long table into pages.
 type pager struct {
 	Page, Pages int
-	Older       string // address of the next page; empty for none
-	Newer       string // address of the page before; empty for none
-	from, to    int    // rows on this page, as the bounds of a slice
-	all         int    // number of rows on all pages
+	Older       string // URL of the next page, or empty
+	Newer       string // URL of the previous page, or empty
+	from, to    int    // slice bounds of the rows on this page
+	totalRows   int
 }
 
-// newPager reads the page number from the address of a table. All is the number of rows in the
-// table, and rows is the number of rows on a page.
-func (v *visit) newPager(path string, all, rows int) (pager, error) {
+// newPager returns a pager for the page number in the request URL.
+func (v *visit) newPager(path string, totalRows, pageSize int) (pager, error) {
 	query := url.Values{}
 	for name, values := range v.URL.Query() {
 		query[name] = values
 	}
-	query.Del("open") // other pages do not have the row whose details are open
-	p := pager{Page: 1, Pages: max(1, (all+rows-1)/rows), all: all}
+	query.Del("open") // the expanded row exists only on this page
+	p := pager{Page: 1, Pages: max(1, (totalRows+pageSize-1)/pageSize), totalRows: totalRows}
 	if text := query.Get("page"); text != "" {
 		number, err := strconv.Atoi(text)
 		if err != nil || number < 1 || number > p.Pages {
@@ -33,13 +32,13 @@ func (v *visit) newPager(path string, all, rows int) (pager, error) {
 		}
 		p.Page = number
 	}
-	p.from, p.to = (p.Page-1)*rows, min(p.Page*rows, all)
+	p.from, p.to = (p.Page-1)*pageSize, min(p.Page*pageSize, totalRows)
 	link := func(page int) string {
 		if page < 1 || page > p.Pages {
 			return ""
 		}
 		query.Set("page", strconv.Itoa(page))
-		return address(path, query)
+		return pageURL(path, query)
 	}
 	p.Newer, p.Older = link(p.Page-1), link(p.Page+1)
 	return p, nil
@@ -50,7 +49,7 @@ func isNumber(text string) bool {
 	return err == nil
 }
 
-// refusal returns the reason for which the network refused a command.
+// refusal translates the reason why the network refused a command.
 func (l locale) refusal(name string) string {
 	if l.chinese {
 		return client.RefusalInChinese(name)

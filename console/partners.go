@@ -35,7 +35,7 @@ type partnerNode interface {
 func (c *Console) partnerPages() pages {
 	return pages{
 		"GET /holds":             c.holdsPage,
-		"GET /holds.csv":         c.holdsSheet,
+		"GET /holds.csv":         c.holdsCSV,
 		"GET /holds/ask":         c.askHoldPage,
 		"POST /holds/ask":        c.askHold,
 		"GET /holds/{id}":        c.holdPage,
@@ -43,14 +43,14 @@ func (c *Console) partnerPages() pages {
 		"GET /holds/{id}/notice": c.holdNotice,
 
 		"GET /warnings":       c.warningsPage,
-		"GET /warnings.csv":   c.warningsSheet,
+		"GET /warnings.csv":   c.warningsCSV,
 		"GET /warnings/send":  c.sendWarningPage,
 		"POST /warnings/send": c.sendWarning,
 		"GET /warnings/{id}":  c.warningPage,
 		"POST /warnings/{id}": c.answerWarning,
 
 		"GET /holds/partners":     c.partnersPage,
-		"GET /holds/partners.csv": c.partnersSheet,
+		"GET /holds/partners.csv": c.partnersCSV,
 		"POST /holds/partners":    c.setAcceptance,
 	}
 }
@@ -64,7 +64,7 @@ type partnersView struct {
 	Tables      []partnerTable
 	Acceptances []acceptanceRow
 	Form        []field // empty for persons who can only read
-	Fault       *fault
+	Fault       *errorView
 }
 
 // partnerTable has the records of the requests in one direction.
@@ -85,7 +85,7 @@ type acceptanceRow struct {
 
 func (c *Console) partnersPage(v *visit) error { return c.showPartners(v, v.URL.Query(), nil) }
 
-func (c *Console) showPartners(v *visit, values url.Values, fault error) error {
+func (c *Console) showPartners(v *visit, values url.Values, formErr error) error {
 	list, err := v.partners()
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (c *Console) showPartners(v *visit, values url.Values, fault error) error {
 	if err != nil {
 		return err
 	}
-	page := &partnersView{Tables: v.partnerTables(list), Fault: v.faultOf(fault)}
+	page := &partnersView{Tables: v.partnerTables(list), Fault: v.explainError(formErr)}
 	for _, p := range list {
 		for _, a := range p.Acceptances {
 			page.Acceptances = append(page.Acceptances, acceptanceRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
@@ -104,8 +104,8 @@ func (c *Console) showPartners(v *visit, values url.Values, fault error) error {
 		page.Form = formOf(v.locale, fields.AcceptanceForm, values, partners)
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "partners.html", "Partners", "holds/partners", page)
 }
@@ -146,7 +146,7 @@ func (c *Console) setAcceptance(v *visit) error {
 		return errForm
 	}
 	in := &apiv1.SetAcceptanceRequest{}
-	err := v.readPartner(v.PostForm)
+	err := v.resolvePartner(v.PostForm)
 	if err == nil {
 		err = fields.AcceptanceForm.Read(in, v.PostForm)
 	}
@@ -159,7 +159,7 @@ func (c *Console) setAcceptance(v *visit) error {
 	return v.redirect("holds/partners")
 }
 
-func (c *Console) partnersSheet(v *visit) error {
+func (c *Console) partnersCSV(v *visit) error {
 	list, err := c.node.Partners(v.Context())
 	if err != nil {
 		return err
@@ -175,5 +175,5 @@ func (c *Console) partnersSheet(v *visit) error {
 			sheet = append(sheet, row)
 		}
 	}
-	return v.sendSheet("partners", sheet)
+	return v.sendCSV("partners", sheet)
 }

@@ -2,10 +2,10 @@ package console
 
 import "unicode/utf8"
 
-// The types of this file are parts of pages that several pages share. For each type,
-// templates/parts.html has a template with the name of the type.
+// This file defines view components shared by several pages. Each type has a template of the same
+// name in templates/parts.html.
 
-// todo is a task for a person, shown as a row of a list. The most urgent task is the first one.
+// todo is one row in the user's task list.
 type todo struct {
 	Kind    string
 	Text    string   // a sentence
@@ -13,20 +13,20 @@ type todo struct {
 	Money   string
 	DueMS   int64
 	Due     string // text in place of a deadline, such as "today"
-	Taken   string // name of the colleague that works on it
+	Taken   string // name of the colleague it is assigned to
 	Link    string // see [visit.link]
 	Do      string // text of the button, a verb
 }
 
-// stat is a figure on a page. Note explains the number, for example with the period that it covers.
+// stat is a key figure on a page. Note explains it, for example by giving the period covered.
 type stat struct {
 	Label, Number, Unit string
 	Note                string
-	Link                string // address to which the note leads; see [visit.link]
-	Bad                 bool   // the note says what is wrong
+	Link                string // target of the note; see [visit.link]
+	Bad                 bool   // the note describes a problem
 }
 
-// bar is a row of a list with bars.
+// bar is a row of a horizontal bar chart.
 type bar struct {
 	Text, Link string // see [visit.link]
 	Number     string
@@ -34,7 +34,7 @@ type bar struct {
 	Class      string // CSS class for its colour: main, all, limit, …
 }
 
-// verdict is the answer of a page in one sentence.
+// verdict is a page's one-sentence conclusion.
 type verdict struct {
 	Advice string // name of the advice; empty if there is a Badge instead
 	Badge  string
@@ -43,26 +43,26 @@ type verdict struct {
 	Why    string
 }
 
-// timelineEvent is an entry of a timeline, which has the newest on top.
+// timelineEvent is an entry in a timeline.
 type timelineEvent struct {
 	AtMS  int64
 	Tone  string // colour: bad, warn, good or empty
 	Text  string
 	By    string
-	Words string // a note that a person has written
+	Words string // a note written by a user
 }
 
-// link returns the address of a page from the root of the server. The templates of parts need it,
-// because they do not know the root path of the console.
+// link returns the absolute path of a page. Component templates need absolute paths, because they
+// cannot access the console's secret path prefix.
 func (v *visit) link(page string) string { return "/" + v.console.guard.secret + "/" + page }
 
-// takenByText returns a text that says which colleague has taken a task.
+// takenByText returns the label for a task assigned to the named colleague.
 func (l locale) takenByText(name string) string {
 	return l.translate("%s has it", l.spaceBeforeChinese(name))
 }
 
-// spaceBeforeChinese prepares a name for a text that goes on after it. In Chinese texts, it adds a
-// space if the name ends in a Latin letter or a digit.
+// spaceBeforeChinese appends a space to name on Chinese pages if it ends in an ASCII character. The
+// space separates it from the Chinese text that follows.
 func (l locale) spaceBeforeChinese(name string) string {
 	if l.chinese && name != "" && name[len(name)-1] < utf8.RuneSelf {
 		name += " "

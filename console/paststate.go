@@ -21,8 +21,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// moment identifies an earlier state of the ledger, by the size of the ledger or by a time. The
-// other field is zero.
+// moment identifies a past state of the ledger, either by ledger size or by time. Exactly one field
+// is set.
 type moment struct {
 	Size uint64
 	AtMS int64
@@ -35,12 +35,12 @@ func momentForm(values url.Values) []field {
 	}
 }
 
-func momentOf(form []field) (m moment, err error) {
-	size, at := form[0].Value, form[1].Value
+func parseMoment(form []field) (m moment, err error) {
+	size, timeText := form[0].Value, form[1].Value
 	switch {
-	case size == "" && at == "":
+	case size == "" && timeText == "":
 		return m, newPageError("请填写账本大小或时间，以确定按何时的数据应答", "size: is missing; give a ledger size or a time")
-	case size != "" && at != "":
+	case size != "" && timeText != "":
 		return m, newPageError("账本大小和时间只能二选一，请去掉其中一项", "size: is given together with a time; remove the size or the time")
 	case size != "":
 		if m.Size, err = strconv.ParseUint(size, 10, 64); err != nil || m.Size == 0 {
@@ -48,7 +48,7 @@ func momentOf(form []field) (m moment, err error) {
 		}
 		return m, err
 	}
-	if m.AtMS, _, err = client.ParseLocalTime(at); err != nil {
+	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
 		err = fmt.Errorf("time: %w", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
 		err = newPageError("该时间尚未到来，请填写过去的时间", "time: lies in the future; give a time that has passed")
@@ -56,46 +56,46 @@ func momentOf(form []field) (m moment, err error) {
 	return m, err
 }
 
-// pastCheck is a check as of an earlier moment, with its answer. The console keeps the last
-// maxRemembered checks, in memory only.
+// pastCheck is a check answered as of a past moment. The console keeps the last maxRemembered of
+// them, in memory only.
 type pastCheck struct {
 	task   int
 	form   *askForm
 	moment []field
-	size   uint64 // size of the ledger as of which the check was answered
+	size   uint64 // ledger size at that moment
 	answer *apiv1.CheckResponse
-	// notKnown is not nil if the answer that the check had at that time is not known any more. The
-	// answer above then results only from the listings whose contents still exist.
-	notKnown *audit.UnknownAnswerError
+	// unknownErr is set if the original answer cannot be reconstructed. In that case answer reflects
+	// only the listings whose contents still exist.
+	unknownErr *audit.UnknownAnswerError
 }
 
-func (d *auditDesk) remember(check pastCheck) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.pastChecks = append(d.pastChecks, check)
-	d.pastChecks = slices.Delete(d.pastChecks, 0, max(0, len(d.pastChecks)-maxRemembered))
+func (h *auditHandlers) savePastCheck(check pastCheck) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.pastChecks = append(h.pastChecks, check)
+	h.pastChecks = slices.Delete(h.pastChecks, 0, max(0, len(h.pastChecks)-maxRemembered))
 }
 
-// pastCheckOf returns the check of a task, or nil if the console no longer remembers it.
-func (d *auditDesk) pastCheckOf(task int) *pastCheck {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	index := slices.IndexFunc(d.pastChecks, func(check pastCheck) bool { return check.task == task })
+// findPastCheck returns the check for a task number, or nil if it has been evicted.
+func (h *auditHandlers) findPastCheck(task int) *pastCheck {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	index := slices.IndexFunc(h.pastChecks, func(check pastCheck) bool { return check.task == task })
 	if index < 0 {
 		return nil
 	}
-	check := d.pastChecks[index]
+	check := h.pastChecks[index]
 	return &check
 }
 
-// pastState has the earlier state that was rebuilt last. Rebuilding takes long, so further checks
-// as of the same moment use this state.
+// pastState caches the most recently rebuilt state. Rebuilding is slow, so further checks for the
+// same moment reuse it.
 type pastState struct {
 	mu        sync.Mutex
 	restored  restoredNetwork // nil before the first check
 	moment    moment
 	size      uint64
-	closeOnce sync.Once // calls closeAtEnd only once
+	closeOnce sync.Once // guards the call to closeOnShutdown
 }
 
 func (p *pastState) close() error {
@@ -107,22 +107,21 @@ func (p *pastState) close() error {
 	return err
 }
 
-// pastView is the page with the form for a check as of an earlier moment. Above the form, it has
-// the answer.
+// pastView is the page for a check as of a past moment, with the answer above the form.
 type pastView struct {
 	askView
 	Moment []field
 	pastTexts
 }
 
-// pastTexts has the texts above an answer as of an earlier moment. They are empty before a check.
+// pastTexts holds the texts above the answer. They are empty until a check has run.
 type pastTexts struct {
-	AnswerTitle string   // the time and size that the answer is for
-	NotKnown    []string // reasons why the original answer is not known, if it is not
+	AnswerTitle string   // states the time and ledger size
+	NotKnown    []string // why the original answer cannot be reconstructed
 }
 
 func (v *visit) showPast(status int, form *askForm, moment []field, texts pastTexts, answer *answerView, err error) error {
-	page := pastView{askView: askView{Form: form, Fault: v.auditFault(err), Answer: answer}, Moment: moment, pastTexts: texts}
+	page := pastView{askView: askView{Form: form, Fault: v.explainAuditError(err), Answer: answer}, Moment: moment, pastTexts: texts}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
 	}
@@ -132,23 +131,23 @@ func (v *visit) showPast(status int, form *askForm, moment []field, texts pastTe
 			query.Set(f.Name, f.Value)
 		}
 	}
-	return v.show(status, "then.html", "Answer at an earlier time", address("then", normalizeQuery(query)), page)
+	return v.show(status, "then.html", "Answer at an earlier time", pageURL("then", normalizeQuery(query)), page)
 }
 
-func (d *auditDesk) pastPage(v *visit) error {
+func (h *auditHandlers) pastPage(v *visit) error {
 	moment := momentForm(v.URL.Query())
-	if at, _, err := client.ParseLocalTime(moment[1].Value); err == nil && moment[1].Value != "" {
-		moment[1].Value = time.UnixMilli(at).Format(inputTime)
+	if atMs, _, err := client.ParseLocalTime(moment[1].Value); err == nil && moment[1].Value != "" {
+		moment[1].Value = time.UnixMilli(atMs).Format(inputTimeLayout)
 	}
 	form := emptyForm()
-	if subject := d.subjectInAddress(v.URL.Query()); subject != nil {
+	if subject := h.subjectFromURL(v.URL.Query()); subject != nil {
 		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
 	}
 	return v.showPast(http.StatusOK, form, moment, pastTexts{}, nil, nil)
 }
 
-// askPast starts to rebuild an earlier state, and redirects to the page of the answer.
-func (d *auditDesk) askPast(v *visit) error {
+// askPast starts rebuilding a past state and redirects to the answer's page.
+func (h *auditHandlers) askPast(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
@@ -159,40 +158,39 @@ func (d *auditDesk) askPast(v *visit) error {
 		}
 		return v.showPast(http.StatusOK, form, momentFields, pastTexts{}, nil, nil)
 	}
-	m, err := momentOf(momentFields)
-	question, fault := form.parseQuestion()
-	if err = errors.Join(err, fault); err != nil {
+	m, err := parseMoment(momentFields)
+	question, questionErr := form.parseQuestion()
+	if err = errors.Join(err, questionErr); err != nil {
 		return v.showPast(http.StatusBadRequest, form, momentFields, pastTexts{}, nil, err)
 	}
-	l, taskNumber := v.locale, make(chan int, 1)
-	number := d.tasks.start(func(ctx context.Context, t *task) (any, error) {
+	lang, taskNumber := v.locale, make(chan int, 1)
+	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		check, err := pastCheck{task: <-taskNumber, form: form, moment: momentFields}, error(nil)
-		check.answer, check.size, err = d.answerPast(ctx, t, l, m, question)
-		if notKnown, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
-			check.notKnown, err = notKnown, nil
+		check.answer, check.size, err = h.answerPast(ctx, t, lang, m, question)
+		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
+			check.unknownErr, err = unknownErr, nil
 		}
-		d.remember(check) // after an error too, because its page shows the form again
+		h.savePastCheck(check) // also on error, so the form can be shown again
 		return nil, err
 	})
 	taskNumber <- number
 	return v.redirect("then/" + strconv.Itoa(number))
 }
 
-// answerPast answers a check as of an earlier moment. It rebuilds the state of that moment, unless
-// d.lastRestored has it already.
-func (d *auditDesk) answerPast(ctx context.Context, t *task, l locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
-	p := &d.lastRestored
-	showProgress := func(done, of uint64) {
-		t.setProgress(progress{Text: l.translate("The data of that time is being restored."), Done: done, Total: of})
+// answerPast answers a check as of a past moment, rebuilding that state unless it is cached.
+func (h *auditHandlers) answerPast(ctx context.Context, t *task, l locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
+	state := &h.lastRestored
+	showProgress := func(done, total uint64) {
+		t.setProgress(progress{Text: l.translate("The data of that time is being restored."), Done: done, Total: total})
 	}
 	showProgress(0, 0)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.restored == nil || p.moment != m {
-		if err := p.close(); err != nil {
+	state.mu.Lock()
+	defer state.mu.Unlock()
+	if state.restored == nil || state.moment != m {
+		if err := state.close(); err != nil {
 			return nil, 0, err
 		}
-		ledger, err := d.openLedger()
+		ledger, err := h.openLedger()
 		if err != nil {
 			return nil, 0, err
 		}
@@ -201,89 +199,89 @@ func (d *auditDesk) answerPast(ctx context.Context, t *task, l locale, m moment,
 		if err != nil {
 			return nil, 0, err
 		}
-		if p.size = m.Size; m.Size == 0 {
-			if p.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && p.size == 0 {
+		if state.size = m.Size; m.Size == 0 {
+			if state.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && state.size == 0 {
 				err = newPageError("该时间早于网络创立时间，请填写更晚的时间", "time: is before the network was founded; give a later time")
 			}
 		}
-		if err == nil && p.size > checkpoint.Size {
-			err = fmt.Errorf("size: the ledger has %d entries, and not %d yet", checkpoint.Size, p.size)
+		if err == nil && state.size > checkpoint.Size {
+			err = fmt.Errorf("size: the ledger has %d entries, and not %d yet", checkpoint.Size, state.size)
 		}
 		if err != nil {
 			return nil, 0, err
 		}
-		if p.restored, err = ledger.Then(ctx, checkpoint, p.size, time.UnixMilli(m.AtMS), d.oldKeys(), showProgress); err != nil {
-			if p.restored = nil; strings.HasPrefix(err.Error(), missingKey) && d.resultsDir != "" {
-				err = fmt.Errorf("%w, and save it as %s", err, d.oldKeys())
+		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
+			if state.restored = nil; strings.HasPrefix(err.Error(), tokenKeyErrorPrefix) && h.resultsDir != "" {
+				err = fmt.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
 			}
 			return nil, 0, err
 		}
-		p.moment = m
-		p.closeOnce.Do(func() { d.closeAtEnd() })
+		state.moment = m
+		state.closeOnce.Do(func() { h.closeOnShutdown() })
 	}
-	answer, err := p.restored.Ask(ctx, question)
-	return answer, p.size, err
+	answer, err := state.restored.Ask(ctx, question)
+	return answer, state.size, err
 }
 
-// oldKeys returns the path of the file with token keys that are no longer in use. The file is
-// beside the profile. The path is empty for members, who have no such keys.
-func (d *auditDesk) oldKeys() string {
-	if d.resultsDir == "" {
+// retiredKeysPath returns the path of the file of retired token keys, next to the profile. It returns ""
+// for members, which have no such file.
+func (h *auditHandlers) retiredKeysPath() string {
+	if h.resultsDir == "" {
 		return ""
 	}
-	return filepath.Join(filepath.Dir(d.resultsDir), "token.keys")
+	return filepath.Join(filepath.Dir(h.resultsDir), "token.keys")
 }
 
-// missingKey is the beginning of errors about token keys.
-const missingKey = "token_keys: "
+// tokenKeyErrorPrefix is the prefix of errors about token keys.
+const tokenKeyErrorPrefix = "token_keys: "
 
-// closeAtEnd removes the rebuilt state from the disk when the console ends.
-func (d *auditDesk) closeAtEnd() {
-	d.tasks.running.Go(func() {
-		<-d.tasks.context.Done()
-		d.lastRestored.mu.Lock()
-		defer d.lastRestored.mu.Unlock()
-		_ = d.lastRestored.close() // a temporary directory, so an error does no harm
+// closeOnShutdown arranges for the rebuilt state to be deleted when the console shuts down.
+func (h *auditHandlers) closeOnShutdown() {
+	h.tasks.running.Go(func() {
+		<-h.tasks.context.Done()
+		h.lastRestored.mu.Lock()
+		defer h.lastRestored.mu.Unlock()
+		_ = h.lastRestored.close() // at worst, a temporary directory is left behind
 	})
 }
 
-func (d *auditDesk) pastAnswerPage(v *visit) error {
+func (h *auditHandlers) pastAnswerPage(v *visit) error {
 	number, err := strconv.Atoi(v.PathValue("number"))
 	if err != nil {
 		return errNoPage
 	}
-	t := d.tasks.get(number)
+	t := h.tasks.get(number)
 	switch {
 	case t == nil:
 		return errForgottenPast
 	case !t.hasEnded():
 		return v.showProgress("Answer at an earlier time", t)
 	}
-	check := d.pastCheckOf(number)
+	check := h.findPastCheck(number)
 	switch {
 	case check == nil:
 		return cmp.Or(t.err, errForgottenPast)
 	case t.err != nil:
-		return v.showPast(statusOf(t.err), check.form, check.moment, pastTexts{}, nil, t.err)
+		return v.showPast(httpStatus(t.err), check.form, check.moment, pastTexts{}, nil, t.err)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
-		subjects = append(subjects, v.subject(s.Role, s.Kind)+" "+s.Value)
+		subjects = append(subjects, v.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
 	title := v.translate("Answer when the ledger had %d entries", check.size)
-	if at, _, err := client.ParseLocalTime(check.moment[1].Value); err == nil && check.moment[1].Value != "" {
-		title = v.translate("Answer at %s, when the ledger had %d entries", formatTime(at), check.size)
+	if atMs, _, err := client.ParseLocalTime(check.moment[1].Value); err == nil && check.moment[1].Value != "" {
+		title = v.translate("Answer at %s, when the ledger had %d entries", formatTime(atMs), check.size)
 	}
-	return v.showPast(http.StatusOK, check.form, check.moment, pastTexts{title, v.unknownReasons(check.notKnown)}, d.answerOf(v, check.answer, subjects), nil)
+	return v.showPast(http.StatusOK, check.form, check.moment, pastTexts{title, v.unknownReasons(check.unknownErr)}, h.newAnswerView(v, check.answer, subjects), nil)
 }
 
-// unknownReasons returns the reasons why an answer is not known, in the language of the page.
-func (l locale) unknownReasons(e *audit.UnknownAnswerError) (list []string) {
+// unknownReasons explains, in the page's language, why an answer cannot be reconstructed.
+func (l locale) unknownReasons(e *audit.UnknownAnswerError) (reasons []string) {
 	if e == nil {
 		return nil
 	}
 	addReason := func(format string, args ...any) {
-		list = append(list, fmt.Sprintf(l.either(format, chinesePhrases[format]), args...))
+		reasons = append(reasons, fmt.Sprintf(l.either(format, chinesePhrases[format]), args...))
 	}
 	for _, listing := range e.Listings {
 		if listing.At.IsZero() {
@@ -292,10 +290,10 @@ func (l locale) unknownReasons(e *audit.UnknownAnswerError) (list []string) {
 			addReason(listing.Cause.Sentence(), listing.Listing, formatTime(listing.At.UnixMilli()))
 		}
 	}
-	if len(list) == 0 {
+	if len(reasons) == 0 {
 		addReason(audit.UnidentifiedFormat, e.Unidentified)
 	}
-	return list
+	return reasons
 }
 
 var errForgottenPast = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this console no longer has this answer; ask again under Past answers")

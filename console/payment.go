@@ -36,7 +36,7 @@ type paymentView struct {
 	Events          []timelineEvent
 	Results         []string
 	Note            string
-	Fault           *fault
+	Fault           *errorView
 	Identified      bool   // the payer was identified just now
 	Refusals        string // how payments ended that were refused for the same reason; empty if unknown
 }
@@ -71,8 +71,8 @@ type reasonRow struct {
 	Name        string // id of the listing or rules
 }
 
-func (c *Console) showDecision(v *visit, note string, fault error) error {
-	d, err := c.decisionInAddress(v)
+func (c *Console) showDecision(v *visit, note string, formErr error) error {
+	d, err := c.decisionFromURL(v)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (c *Console) showDecision(v *visit, note string, fault error) error {
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: d.Id, Transaction: p.GetTransactionId(), AtMS: d.AtMs, Channel: p.GetChannel(), Program: askingProgram(d), Node: d.Node, Note: note, Fault: v.faultOf(fault),
+	page := &paymentView{ID: d.Id, Transaction: p.GetTransactionId(), AtMS: d.AtMs, Channel: p.GetChannel(), Program: askingProgram(d), Node: d.Node, Note: note, Fault: v.explainError(formErr),
 		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, Identified: v.URL.Query().Has("identified")}
 	if p.GetAmount() != 0 {
 		page.Money = v.money(p.Amount, p.Currency)
@@ -93,24 +93,24 @@ func (c *Console) showDecision(v *visit, note string, fault error) error {
 	}
 	var names []string
 	for _, s := range d.Subjects {
-		names = append(names, v.subject(s.Role, s.Kind))
+		names = append(names, v.subjectLabel(s.Role, s.Kind))
 	}
 	for _, f := range d.Facts {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
-	page.Answer = c.answerOf(v, answer, names)
+	page.Answer = c.newAnswerView(v, answer, names)
 	page.Answer.Device = slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
 	page.Answer.AtPlace = !page.Answer.Device && d.Payment.GetTransactionId() != "" && d.Payment.GetAmount() > 0 && d.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})
-	reporterNames, err := c.namesOf(v)
+	reporterNames, err := c.loadNames(v)
 	if err != nil {
 		return err
 	}
 	page.Parties, page.OpposingReasons = c.partiesOf(v, d, names), v.reasonRows(page.Answer, reporterNames)
 	if page.Transaction != "" && c.role == roleMember && c.canWrite() {
-		page.Hold = address("holds/ask", holdRequestValues(d))
+		page.Hold = pageURL("holds/ask", holdRequestValues(d))
 	}
 	page.Verdict, page.CallerInfo = v.verdictSentence(d, page.Answer), c.callerInfoOf(v, d, page.Answer)
 	relatedDecisions, err := c.decisionsWithTransactionID(v.Context(), page.Transaction)
@@ -118,10 +118,10 @@ func (c *Console) showDecision(v *visit, note string, fault error) error {
 		return err
 	}
 	page.Events = v.eventsOf(d, relatedDecisions)
-	page.Refusals = v.refusalsLike(d.Id)
+	page.Refusals = v.similarRefusals(d.Id)
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "decision.html", "Why a payment got its answer", "decisions/"+d.Id, page)
 }
@@ -135,11 +135,11 @@ func (c *Console) partiesOf(v *visit, d *apiv1.Decision, names []string) (list [
 				listings++
 			}
 		}
-		row := party{Name: names[i], Number: c.identifiers.identifierOf(s)}
+		row := party{Name: names[i], Number: c.identifiers.lookup(s)}
 		if len(s.Tokens) > 0 {
-			row.Page = aboutPage(s)
+			row.Page = subjectURL(s)
 			if s.Role == risk.RolePayee.String() && c.canWrite() {
-				row.Report = address("report", url.Values{"subject": {subjectText(s)}})
+				row.Report = pageURL("report", url.Values{"subject": {encodeSubject(s)}})
 			}
 		}
 		if listings > 0 {
@@ -168,7 +168,7 @@ func holdRequestValues(d *apiv1.Decision) url.Values {
 
 // reasonRows returns a row for each listing, and for each rule that is stricter than all listings.
 // All other rules add nothing to the listings, so they share the last row.
-func (l locale) reasonRows(a *answerView, reporterNames names) (rows []reasonRow) {
+func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonRow) {
 	strictest := risk.Advice(0)
 	for _, r := range a.Reasons {
 		advice, _ := risk.ParseAdvice(r.Advice)
@@ -178,7 +178,7 @@ func (l locale) reasonRows(a *answerView, reporterNames names) (rows []reasonRow
 		strictest = max(strictest, advice)
 		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.About, r.Listing), Type: r.Type, Note: r.Text, AtMS: millisOf(r.ReportedAt), EndsMS: millisOf(r.ExpiresAt), Name: r.Listing}
 		if row.By = r.Reporter; r.Reporter != "" {
-			row.By = reporterNames.nameOf(r.Reporter)
+			row.By = reporterNames.displayName(r.Reporter)
 		}
 		rows = append(rows, row)
 	}
@@ -214,7 +214,7 @@ func millisOf(text string) int64 {
 func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	switch {
 	case l.chinese:
-		return l.subject(s.Role, s.Kind)
+		return l.subjectLabel(s.Role, s.Kind)
 	case s.Role == "" || s.Role == risk.RolePayee.String() && s.Kind == risk.KindMerchant.String():
 		return "the " + l.word(s.Kind)
 	}

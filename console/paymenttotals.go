@@ -10,52 +10,52 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// stoppedTotals returns how many payments were stopped yesterday, in this month and in the last
-// one. It returns nil if the node does not count payments.
+// stoppedTotals returns the number of payments stopped yesterday, this month and last month. It
+// returns nil if the node does not count payments.
 func (c *Console) stoppedTotals(v *visit) (totals []stat) {
 	node, ok := c.node.(countingNode)
 	if !ok {
 		return nil
 	}
 	now := v.now()
-	today := dayOf(now)
+	today := startOfDay(now)
 	month := today.AddDate(0, 0, 1-today.Day())
 	lastMonth := month.AddDate(0, -1, 0)
 	counts, err := node.CountPayments(v.Context(), lastMonth)
 	if err != nil || counts.GetSinceMs() == 0 { // the page works without totals
 		return nil
 	}
-	name := func(at time.Time) string { return at.Format(v.either("January", "1 月")) }
+	monthName := func(t time.Time) string { return t.Format(v.either("January", "1 月")) }
 	for _, period := range []struct {
 		label    string
 		from, to time.Time
 	}{
 		{v.either("Stopped or verified yesterday", "昨日拦截或核身"), today.AddDate(0, 0, -1), today},
-		{fmt.Sprintf(v.either("In %s so far", "%s截至目前"), name(month)), month, now},
-		{fmt.Sprintf(v.either("In %s", "%s"), name(lastMonth)), lastMonth, month},
+		{fmt.Sprintf(v.either("In %s so far", "%s截至目前"), monthName(month)), month, now},
+		{fmt.Sprintf(v.either("In %s", "%s"), monthName(lastMonth)), lastMonth, month},
 	} {
 		since := time.UnixMilli(counts.SinceMs)
 		if !since.Before(period.to) {
-			totals = append(totals, stat{Label: period.label, Number: "–", Note: fmt.Sprintf(v.either("not counted; the first count is of %s", "未统计，自 %s起才有统计"), v.day(since, now))})
+			totals = append(totals, stat{Label: period.label, Number: "–", Note: fmt.Sprintf(v.either("not counted; the first count is of %s", "未统计，自 %s起才有统计"), v.formatDay(since, now))})
 			continue
 		}
-		stopped, refused, all := countBetween(counts, period.from, period.to)
-		total := stat{Label: period.label, Number: explain.Many(stopped), Note: fmt.Sprintf(v.either("%s of them refused; of %s checked payments", "其中拒绝 %s 笔；共查询 %s 笔"), explain.Many(refused), explain.Many(all))}
+		stopped, refused, checked := countBetween(counts, period.from, period.to)
+		total := stat{Label: period.label, Number: explain.Many(stopped), Note: fmt.Sprintf(v.either("%s of them refused; of %s checked payments", "其中拒绝 %s 笔；共查询 %s 笔"), explain.Many(refused), explain.Many(checked))}
 		if since.After(period.from) {
-			total.Note += fmt.Sprintf(v.either(", counted since %s", "，自 %s起统计"), v.day(since, now))
+			total.Note += fmt.Sprintf(v.either(", counted since %s", "，自 %s起统计"), v.formatDay(since, now))
 		}
-		total.Link = v.link(address("decisions", url.Values{"advice": {risk.StepUp.String()}, "from": {period.from.Format(time.RFC3339)}, "to": {period.to.Format(time.RFC3339)}}))
+		total.Link = v.link(pageURL("decisions", url.Values{"advice": {risk.StepUp.String()}, "from": {period.from.Format(time.RFC3339)}, "to": {period.to.Format(time.RFC3339)}}))
 		totals = append(totals, total)
 	}
 	return totals
 }
 
-// countBetween adds up the hours that begin in a span of time.
-func countBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (stopped, refused, all uint64) {
+// countBetween sums the hourly counts in [from, to).
+func countBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (stopped, refused, checked uint64) {
 	for _, h := range counts.GetHours() {
 		if from.UnixMilli() <= h.AtMs && h.AtMs < to.UnixMilli() {
-			stopped, refused, all = stopped+h.Stopped(), refused+h.Deny, all+h.Payments()
+			stopped, refused, checked = stopped+h.Stopped(), refused+h.Deny, checked+h.Payments()
 		}
 	}
-	return stopped, refused, all
+	return stopped, refused, checked
 }

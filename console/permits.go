@@ -21,25 +21,25 @@ type permitNode interface {
 	DropAnswered(ctx context.Context, changes []risk.PermitChange) error
 }
 
-// permitsView is the page about permissions: which acquirer may use which product. It also has the
-// requests for products that the hub has not answered yet.
+// permitsView is the page that shows which acquirer may use which product. It also lists the
+// requests that the hub has not answered yet.
 type permitsView struct {
 	Hub          bool
-	CanAsk       bool   // the person can ask the hub for a product
-	Own          string // code of this institution, if only its products are shown
-	All          bool   // all acquirers are shown, also if the own code is known
+	CanAsk       bool   // the user may request a product from the hub
+	Own          string // this institution's code, if the list is filtered by it
+	All          bool   // the user asked to see all acquirers
 	Waiting      []waitingPermit
-	WaitingFault *fault // error if the waiting requests could not be read
+	WaitingFault *errorView // set if Waiting could not be read
 	Products     []permittedProduct
 	Choice       []field // fields for a product and an acquirer
-	Asked        string  // node that keeps the request that this person just sent
-	Fault        *fault
+	Asked        string  // the node that accepted the request just sent
+	Fault        *errorView
 }
 
 type waitingPermit struct {
 	client.WaitingPermit
 	Title string // title of the product
-	Fault *fault
+	Fault *errorView
 }
 
 type permittedProduct struct {
@@ -49,7 +49,7 @@ type permittedProduct struct {
 
 type permitRow struct {
 	*apiv1.Permit
-	Named     string // the acquirer's code and its other names
+	Named     string // the acquirer's code and aliases
 	StateText string // the state, in words
 	NextStep  string // what the acquirer can do after a refusal
 	Open      bool
@@ -57,27 +57,27 @@ type permitRow struct {
 
 func (c *Console) permitsPage(v *visit) error { return c.showPermits(v, v.URL.Query(), nil) }
 
-func (c *Console) showPermits(v *visit, values url.Values, fault error) error {
+func (c *Console) showPermits(v *visit, values url.Values, formErr error) error {
 	role := c.node.Profile().Role()
-	page := &permitsView{Hub: role == roleHub, CanAsk: role != roleHub && role != roleAuditor, Asked: values.Get("asked"), Fault: v.faultOf(fault)}
-	if ownCode := c.ownCode(v); ownCode != "" {
+	page := &permitsView{Hub: role == roleHub, CanAsk: role != roleHub && role != roleAuditor, Asked: values.Get("asked"), Fault: v.explainError(formErr)}
+	if ownCode := c.ownInstitutionCode(v); ownCode != "" {
 		if page.All = values.Get("all") != ""; !page.All {
 			page.Own = ownCode
 		}
 	}
-	list, err := c.node.Permits(v.Context(), "", page.Own)
+	response, err := c.node.Permits(v.Context(), "", page.Own)
 	if err != nil {
 		return err
 	}
 	titles, products := map[string]string{}, field{Name: "product", Label: "Product"}
-	for _, p := range list.Products {
+	for _, p := range response.Products {
 		title := p.Name
 		if v.chinese {
 			title = p.NameZh
 		}
 		titles[p.Id] = title
 		products.Options = append(products.Options, option{p.Id, title})
-		page.Products = append(page.Products, permittedProduct{ID: p.Id, Title: title, Rows: v.permitRows(list.Permits, p.Id)})
+		page.Products = append(page.Products, permittedProduct{ID: p.Id, Title: title, Rows: v.permitRows(response.Permits, p.Id)})
 	}
 	page.Choice = []field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.Own, Example: "0102"}}
 	if page.Hub || page.CanAsk {
@@ -86,21 +86,21 @@ func (c *Console) showPermits(v *visit, values url.Values, fault error) error {
 			readRequests = func(ctx context.Context) ([]client.WaitingPermit, error) { return c.node.WaitingPermits(ctx) }
 		}
 		requests, err := readRequests(v.Context())
-		page.WaitingFault = v.faultOf(err)
+		page.WaitingFault = v.explainError(err)
 		for _, request := range requests {
-			page.Waiting = append(page.Waiting, waitingPermit{request, titles[request.Product], v.faultOf(request.Err)})
+			page.Waiting = append(page.Waiting, waitingPermit{request, titles[request.Product], v.explainError(request.Err)})
 		}
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "permits.html", "Products", "permits", page)
 }
 
-// ownCode returns the institution code of a member, if the directory of institution codes has the
-// member's name.
-func (c *Console) ownCode(v *visit) string {
+// ownInstitutionCode returns a member's institution code, or "" if the directory of codes does not list the
+// member.
+func (c *Console) ownInstitutionCode(v *visit) string {
 	profile := c.node.Profile()
 	if role := profile.Role(); role == roleHub || role == roleAuditor || profile.Institution == "" {
 		return ""
@@ -109,7 +109,7 @@ func (c *Console) ownCode(v *visit) string {
 	if err != nil {
 		return ""
 	}
-	code, _ := client.AcquirerNamed(directory, profile.Institution) // without a code, the page shows all
+	code, _ := client.AcquirerNamed(directory, profile.Institution) // without a code, the page shows all acquirers
 	return code
 }
 
@@ -140,7 +140,7 @@ func (v *visit) permitRows(permits []*apiv1.Permit, product string) (rows []perm
 	return rows
 }
 
-// lastDay is like [client.LastDay], but returns an empty text for zero.
+// lastDay is like [client.LastDay], but returns "" for zero.
 func lastDay(until int64) string {
 	if until == 0 {
 		return ""
@@ -148,40 +148,40 @@ func lastDay(until int64) string {
 	return client.LastDay(until)
 }
 
-func (c *Console) permitsSheet(v *visit) error {
-	list, err := c.node.Permits(v.Context(), "", "")
+func (c *Console) permitsCSV(v *visit) error {
+	response, err := c.node.Permits(v.Context(), "", "")
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Product"), v.translate("Acquirer"), v.translate("State"), v.translate("Last day"), v.translate("What the acquirer has to do")}}
-	for _, p := range list.Products {
-		for _, row := range v.permitRows(list.Permits, p.Id) {
-			sheet = append(sheet, []string{p.Id, row.Named, row.StateText, lastDay(row.UntilMs), row.NextStep})
+	table := [][]string{{v.translate("Product"), v.translate("Acquirer"), v.translate("State"), v.translate("Last day"), v.translate("What the acquirer has to do")}}
+	for _, p := range response.Products {
+		for _, row := range v.permitRows(response.Permits, p.Id) {
+			table = append(table, []string{p.Id, row.Named, row.StateText, lastDay(row.UntilMs), row.NextStep})
 		}
 	}
-	return v.sendSheet("permits", sheet)
+	return v.sendCSV("permits", table)
 }
 
-// askPermit passes a member's request to the hub.
+// askPermit forwards a member's request for a product to the hub.
 func (c *Console) askPermit(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
 	hubNode := ""
-	code, err := c.acquirerOf(v, v.PostForm)
+	code, err := c.parseAcquirer(v, v.PostForm)
 	if err == nil {
 		hubNode, err = c.node.AskPermit(v.Context(), v.PostForm.Get("product"), code)
 	}
 	if err != nil {
 		return c.showPermits(v, v.PostForm, err)
 	}
-	return v.redirect(address("permits", url.Values{"asked": {hubNode}}))
+	return v.redirect(pageURL("permits", url.Values{"asked": {hubNode}}))
 }
 
-// warnOfOpenProducts returns warnings about products that stay open to an institution after its
-// suspension.
-func (c *Console) warnOfOpenProducts(v *visit, reporter string) ([]string, error) {
-	opening, _ := c.openingOf(v, reporter) // without a name its code is not known
+// openProductWarnings warns about products that an institution could still use after being
+// suspended.
+func (c *Console) openProductWarnings(v *visit, reporter string) ([]string, error) {
+	opening, _ := c.findOpening(v, reporter) // on error, the name and so the code are unknown
 	code, products, err := client.PermittedProducts(v.Context(), c.node, opening.Name)
 	switch {
 	case err != nil || len(products) == 0:
@@ -193,50 +193,50 @@ func (c *Console) warnOfOpenProducts(v *visit, reporter string) ([]string, error
 }
 
 func (c *Console) changePermitPage(v *visit) error {
-	o, err := c.permitOrder(v, v.URL.Query())
+	order, err := c.permitOrder(v, v.URL.Query())
 	if err != nil {
 		return c.showPermits(v, url.Values{}, err)
 	}
-	return v.showOrder(o)
+	return v.showOrder(order)
 }
 
 func (c *Console) changePermit(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	o, err := c.permitOrder(v, v.PostForm)
+	order, err := c.permitOrder(v, v.PostForm)
 	if err != nil {
 		return c.showPermits(v, url.Values{}, err)
 	}
-	return c.signOrder(v, o)
+	return c.signOrder(v, order)
 }
 
-// permitOrder reads the hub's decision about one acquirer and one product. If the form still lacks
-// the last day or the reason that the decision needs, the result has no command to sign yet.
+// permitOrder builds the hub's decision on one acquirer and product. The order's params stay nil
+// until the form supplies the required last day or reason.
 func (c *Console) permitOrder(v *visit, values url.Values) (*hubOrder, error) {
 	change := risk.PermitChange{Product: values.Get("product")}
 	var err error
 	if change.Act, err = risk.ParsePermitAct(values.Get("act")); err != nil || change.Act == risk.AskPermit {
 		return nil, errNoPage
 	}
-	if change.Acquirer, err = c.acquirerOf(v, values); err != nil {
+	if change.Acquirer, err = c.parseAcquirer(v, values); err != nil {
 		return nil, err
 	}
-	list, err := c.node.Permits(v.Context(), change.Product, change.Acquirer)
+	response, err := c.node.Permits(v.Context(), change.Product, change.Acquirer)
 	if err != nil {
 		return nil, err
 	}
-	until := int64(0) // end of the current permission; 0 for none
-	for _, permit := range list.Permits {
+	currentEnd := int64(0) // expiry of the current permission, or 0
+	for _, permit := range response.Permits {
 		if permit.Product == change.Product && permit.Acquirer == change.Acquirer && permit.State == risk.PermitGranted.String() {
-			until = permit.UntilMs
+			currentEnd = permit.UntilMs
 		}
 	}
-	order := &hubOrder{Title: v.permitTitle(change.Act, until != 0), action: "permits/change", back: "permits",
+	order := &hubOrder{Title: v.permitTitle(change.Act, currentEnd != 0), action: "permits/change", resultURL: "permits",
 		hidden: []field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
 	var input field
 	if change.Act == risk.GrantPermit {
-		input = v.lastDayField(order, &change, values.Get("until"), until)
+		input = v.lastDayField(order, &change, values.Get("until"), currentEnd)
 	} else {
 		input = v.permitReasonField(order, &change, values.Get("reason"))
 	}
@@ -250,20 +250,20 @@ func (c *Console) permitOrder(v *visit, values url.Values) (*hubOrder, error) {
 	return order, nil
 }
 
-func (l locale) permitTitle(act risk.PermitAct, open bool) string {
+func (l locale) permitTitle(act risk.PermitAct, isGranted bool) string {
 	switch {
 	case act == risk.RefusePermit:
 		return l.translate("Refuse a product")
 	case act == risk.RevokePermit:
 		return l.translate("Take a product away")
-	case open:
+	case isGranted:
 		return l.translate("Change the last day")
 	}
 	return l.translate("Open a product")
 }
 
-// acquirerOf returns the code of the acquirer that a form names.
-func (c *Console) acquirerOf(v *visit, values url.Values) (string, error) {
+// parseAcquirer returns the code of the acquirer entered in a form.
+func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 	directory, err := c.node.InstitutionCodes(v.Context())
 	if err != nil {
 		return "", err
@@ -279,9 +279,9 @@ func (c *Console) acquirerOf(v *visit, values url.Values) (string, error) {
 	return code, nil
 }
 
-// lastDayField returns the field for the last day of a permission, and sets the end of the
-// permission in change. If the permission is current, the field begins with its present last day.
-// So nobody shortens the permission by accident.
+// lastDayField returns the form field for a permission's last day and, if the value is valid, sets
+// change.Until. For an existing permission the field defaults to the current last day, so that it
+// is not shortened by accident.
 func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text string, currentEnd int64) field {
 	input := field{Name: "until", Label: "Last day", Type: "date", Value: text}
 	switch {
@@ -295,10 +295,10 @@ func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text st
 	now := v.now().UnixMilli()
 	switch {
 	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
-		order.fault = errors.New(v.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
+		order.err = errors.New(v.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
 		return input
 	case until == currentEnd:
-		order.fault = errors.New(v.translate("until: %s is the last day already; choose another one", input.Value))
+		order.err = errors.New(v.translate("until: %s is the last day already; choose another one", input.Value))
 		return input
 	case until < currentEnd:
 		order.notes = append(order.notes, v.translate("This shortens the permission: its last day is %s now.", lastDay(currentEnd)))
@@ -307,9 +307,9 @@ func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text st
 	return input
 }
 
-// permitReasonField returns the field for the reason why a product is refused or taken away, and
-// sets the reason in change. At first, the field has no reason, so that the person has to choose
-// one. The acquirer reads the reason, and the ledger keeps it.
+// permitReasonField returns the form field for the reason of a refusal or revocation, and sets
+// change.Reason. There is deliberately no default, because the acquirer reads the reason and the
+// ledger records it.
 func (v *visit) permitReasonField(order *hubOrder, change *risk.PermitChange, text string) field {
 	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", v.translate("Choose one")}}}
 	for _, reason := range risk.PermitReasons() {
@@ -320,7 +320,7 @@ func (v *visit) permitReasonField(order *hubOrder, change *risk.PermitChange, te
 	if err == nil {
 		change.Reason = reason
 	} else if text != "" || v.Method == http.MethodPost {
-		order.fault = errors.New(v.translate("reason: choose what the acquirer has to do"))
+		order.err = errors.New(v.translate("reason: choose what the acquirer has to do"))
 	}
 	return input
 }

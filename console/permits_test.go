@@ -140,15 +140,15 @@ func TestLastDayOfPermissionIsFilledIn(t *testing.T) {
 	if strings.Contains(page, "Sign and send") {
 		t.Error("the present end could be signed again")
 	}
-	pageAddress := "permits/change?act=grant&product=app&acquirer=0102&until="
-	wantTexts(t, p.read(400, pageAddress+day), "is the last day already")
-	wantTexts(t, p.read(200, pageAddress+until.AddDate(0, 0, -9).Format(time.DateOnly)), "This shortens the permission: its last day is "+day)
-	if strings.Contains(p.read(200, pageAddress+until.AddDate(0, 0, 9).Format(time.DateOnly)), "This shortens") {
+	sharedURL := "permits/change?act=grant&product=app&acquirer=0102&until="
+	wantTexts(t, p.read(400, sharedURL+day), "is the last day already")
+	wantTexts(t, p.read(200, sharedURL+until.AddDate(0, 0, -9).Format(time.DateOnly)), "This shortens the permission: its last day is "+day)
+	if strings.Contains(p.read(200, sharedURL+until.AddDate(0, 0, 9).Format(time.DateOnly)), "This shortens") {
 		t.Error("the page says that an extension shortens the permission")
 	}
-	wantTexts(t, p.read(400, pageAddress+"2099-01-01"), "within three years", "2099-01-01")
+	wantTexts(t, p.read(400, sharedURL+"2099-01-01"), "within three years", "2099-01-01")
 	p.read(200, "permits?lang=zh-CN")
-	wantTexts(t, p.read(400, pageAddress+"2099-01-01"), "有效期须为今后三年内的日期")
+	wantTexts(t, p.read(400, sharedURL+"2099-01-01"), "有效期须为今后三年内的日期")
 	wantTexts(t, p.read(400, "permits/change?act=revoke&product=app&acquirer=0199"), "没有机构以")
 }
 

@@ -9,37 +9,37 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// PersonIs sets the name of the person who uses the console. Colleagues with the same inbox see it.
+// PersonIs sets the user's name, which colleagues see in the shared inbox.
 func (c *Console) PersonIs(name string) {
 	if name = strings.TrimSpace(name); name != "" {
-		c.person.Store(&name)
+		c.userName.Store(&name)
 	}
 }
 
-// personName returns the name under which the person takes an entry. The console remembers a name
-// that the person has entered. The result is empty if there is none.
-func (c *Console) personName(entered string) string {
+// resolveUserName returns the name to record when the user claims an inbox entry, or "" if none is
+// known. A non-empty entered name replaces the stored one.
+func (c *Console) resolveUserName(entered string) string {
 	c.PersonIs(entered)
-	if name := c.person.Load(); name != nil {
+	if name := c.userName.Load(); name != nil {
 		return *name
 	}
 	return ""
 }
 
-// isTakenBy reports whether the person with this name has taken the entry.
+// isTakenBy reports whether the entry is claimed by the named user.
 func isTakenBy(e *apiv1.InboxEntry, name string) bool {
 	return e.State == "taken" && name != "" && strings.EqualFold(e.By, name)
 }
 
-// isStillTakenBy reports whether an entry is still with the colleague whom the page has named. If
-// another colleague has taken or settled it since, the person has to confirm the takeover.
+// isStillTakenBy reports whether an entry is still claimed by the colleague that the page showed.
+// If not, the user must confirm the takeover again.
 func (c *Console) isStillTakenBy(ctx context.Context, id, colleague string) bool {
 	entries, err := c.inboxEntries(ctx, false)
 	return err == nil && slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool { return e.Id == id && e.State == "taken" && e.By == colleague })
 }
 
-// namePerson changes the name that colleagues see.
-func (c *Console) namePerson(v *visit) error {
+// changeUserName handles the form that changes the user's name.
+func (c *Console) changeUserName(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
@@ -51,14 +51,13 @@ func (c *Console) namePerson(v *visit) error {
 	return v.redirect("inbox?all=no")
 }
 
-// maxNamedColleagues is the largest number of colleagues that a row of the start page names.
+// maxNamedColleagues limits how many colleagues a row on the start page lists by name.
 const maxNamedColleagues = 2
 
-// takersText returns a text with the number of entries that were taken, and the names of the
-// colleagues. The text is empty if none was taken.
-func (l locale) takersText(list []*apiv1.InboxEntry) string {
+// claimSummary states how many of the entries are claimed, and by whom. It returns "" if none is.
+func (l locale) claimSummary(entries []*apiv1.InboxEntry) string {
 	takenCount, names := 0, []string{}
-	for _, entry := range list {
+	for _, entry := range entries {
 		if entry.State != "taken" {
 			continue
 		}

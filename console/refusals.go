@@ -8,39 +8,38 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refusalsPatience is how long a page waits for the count of refused payments. The page is also
-// useful without it.
-const refusalsPatience = 3 * time.Second
+// refusalsTimeout is how long a page waits for statistics on refused payments before rendering
+// without them.
+const refusalsTimeout = 3 * time.Second
 
-// countRefusals counts the refused payments of the institution. It returns nil if the node cannot
-// count them in time.
-func (v *visit) countRefusals(in *apiv1.CountRefusalsRequest) *apiv1.RefusalsResult {
+// countRefusals fetches statistics on refused payments. It returns nil on error or timeout.
+func (v *visit) countRefusals(request *apiv1.CountRefusalsRequest) *apiv1.RefusalsResult {
 	node, ok := v.console.node.(interface {
 		CountRefusals(context.Context, *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error)
 	})
 	if !ok {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(v.Context(), refusalsPatience)
+	ctx, cancel := context.WithTimeout(v.Context(), refusalsTimeout)
 	defer cancel()
-	result, err := node.CountRefusals(ctx, in)
+	result, err := node.CountRefusals(ctx, request)
 	if err != nil {
 		return nil
 	}
 	return result
 }
 
-// refusalsLike describes how payments ended that were refused for the same reason as in a decision.
-// It is empty if the payment was not refused.
-func (v *visit) refusalsLike(decision string) string {
-	rows := v.countRefusals(&apiv1.CountRefusalsRequest{DecisionId: decision}).GetRefusals()
+// similarRefusals summarizes the outcomes of payments refused for the same reason as the given
+// decision. It returns "" if that decision was not a refusal.
+func (v *visit) similarRefusals(decisionID string) string {
+	rows := v.countRefusals(&apiv1.CountRefusalsRequest{DecisionId: decisionID}).GetRefusals()
 	if len(rows) == 0 {
 		return ""
 	}
 	return v.format(explain.Refusals(rows[0]))
 }
 
-// addRefusals adds to each rule how the payments ended that it has refused.
+// addRefusals adds to each rule a summary of the outcomes of the payments it refused.
 func (v *visit) addRefusals(page *rulesView) {
 	texts := map[string]string{}
 	for _, row := range v.countRefusals(&apiv1.CountRefusalsRequest{}).GetRefusals() {
@@ -51,7 +50,7 @@ func (v *visit) addRefusals(page *rulesView) {
 	}
 }
 
-// networkRefusals describes how payments ended that the members have refused.
+// networkRefusals summarizes the outcomes of payments refused across all members.
 func (v *visit) networkRefusals() []string {
 	return v.formatAll(explain.NetworkRefusals(v.countRefusals(&apiv1.CountRefusalsRequest{}).GetNetwork()))
 }

@@ -17,7 +17,7 @@ type relatedEntry struct {
 	Person string // name of the person of this console; empty if not known
 }
 
-// entryPages has the first parts of the addresses to which inbox entries lead; see [linkOf].
+// entryPages has the first parts of the addresses to which inbox entries lead; see [entryURL].
 var entryPages = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
 
 // findRelatedEntry returns the open entry that leads to a page, or nil if there is none. It ignores
@@ -26,18 +26,18 @@ func (c *Console) findRelatedEntry(v *visit, page string) *relatedEntry {
 	if openHold := v.URL.Query().Get("open"); page == "holds" && openHold != "" { // a hold is open beside the list
 		page += "/" + openHold
 	}
-	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstPart(page)) {
+	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstSegment(page)) {
 		return nil
 	}
 	ctx, stop := context.WithTimeout(v.Context(), startWait)
 	defer stop()
 	entries, _ := c.inboxEntries(ctx, false)
-	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return linkOf(e) != page || c.isNotice(e) })
+	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return entryURL(e) != page || c.isNotice(e) })
 	if len(entries) == 0 {
 		return nil
 	}
 	sortByDeadline(entries, v.now())
-	entry := &relatedEntry{InboxEntry: entries[0], Text: v.describeEntry(entries[0]), Person: c.personName("")}
+	entry := &relatedEntry{InboxEntry: entries[0], Text: v.describeEntry(entries[0]), Person: c.resolveUserName("")}
 	entry.Mine = isTakenBy(entry.InboxEntry, entry.Person)
 	return entry
 }

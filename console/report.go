@@ -12,71 +12,71 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxReports is the largest number of reports that a console remembers. The number is small,
-// because reports have files and rejected lines with raw identifiers.
+// maxReports limits how many reports the console keeps. The limit is low because reports hold
+// uploaded files and rejected lines with raw identifiers.
 const maxReports = 10
 
-// report is a report that a person has filled in. Its trial only reads the records. Then the person
-// can start the import, which sends them.
+// report is a submitted form that lists one identifier or a file of them. It first goes through a
+// trial, which is a dry run that sends nothing. The user can then start the real import.
 type report struct {
 	filledReport
-	trial int // number of the task with the trial
-	mu    sync.Mutex
-	sent  *int // number of the task with the import; nil before it
+	trialTaskID  int // task number of the trial
+	mu           sync.Mutex
+	importTaskID *int // task number of the import; nil until it starts
 }
 
-// reports has the reports of a console by number. Old ones are removed.
-type reports struct {
-	mu  sync.Mutex
-	all []*report
+// reportStore holds the console's reports by number. Old reports are evicted.
+type reportStore struct {
+	mu       sync.Mutex
+	byNumber []*report
 }
 
-func (s *reports) add(r *report) (number int) {
+func (s *reportStore) add(r *report) (number int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.all = append(s.all, r)
-	if removed := len(s.all) - 1 - maxReports; removed >= 0 {
-		s.all[removed].file.close()
-		s.all[removed] = nil
+	s.byNumber = append(s.byNumber, r)
+	if evicted := len(s.byNumber) - 1 - maxReports; evicted >= 0 {
+		s.byNumber[evicted].file.close()
+		s.byNumber[evicted] = nil
 	}
-	return len(s.all) - 1
+	return len(s.byNumber) - 1
 }
 
-func (s *reports) get(number string) *report {
+func (s *reportStore) get(number string) *report {
 	n, err := strconv.Atoi(number)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err != nil || n < 0 || n >= len(s.all) {
+	if err != nil || n < 0 || n >= len(s.byNumber) {
 		return nil
 	}
-	return s.all[n]
+	return s.byNumber[n]
 }
 
-// end removes the uploaded files.
-func (s *reports) end() {
+// closeFiles deletes the uploaded files.
+func (s *reportStore) closeFiles() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, r := range s.all {
+	for _, r := range s.byNumber {
 		if r != nil {
 			r.file.close()
 		}
 	}
 }
 
-// reportView is the form for a report, with the error that is shown above it.
+// reportView is the report form, with an optional error.
 type reportView struct {
 	Usual, Others []field
-	Value         string // identifier that was typed
-	File, Again   string // name of a file that was sent before, and the number of its report
-	Unknown       bool   // the console knows the subject only by its token
-	Fault         *fault
+	Value         string // the identifier that the user typed
+	File, Again   string // name and report number of an earlier upload
+	Unknown       bool   // only the subject's hash is known, not its identifier
+	Fault         *errorView
 	MostMiB       int
 }
 
-func (v *visit) showReportForm(values url.Values, file *upload, again string, err error) error {
-	page := reportView{Value: values.Get("value"), Fault: v.faultOf(err), MostMiB: maxUpload >> 20}
+func (v *visit) showReportForm(values url.Values, file *upload, earlierNumber string, err error) error {
+	page := reportView{Value: values.Get("value"), Fault: v.explainError(err), MostMiB: maxUploadBytes >> 20}
 	if file != nil {
-		page.File, page.Again = file.Name, again
+		page.File, page.Again = file.Name, earlierNumber
 	}
 	page.Usual, page.Others = v.reportForm(wallclock.Now())
 	if v.URL.Query().Has("subject") {
@@ -92,43 +92,42 @@ func (v *visit) showReportForm(values url.Values, file *upload, again string, er
 			}
 		}
 	}
-	isAboutPerson := !values.Has("kind") || slices.Contains(personKinds, values.Get("kind")) // the form begins with a phone
+	isAboutPerson := !values.Has("kind") || slices.Contains(personKinds, values.Get("kind")) // the default kind is phone
 	for i := range page.Usual {
 		page.Usual[i].isAboutPerson = isAboutPerson
 	}
 	status := http.StatusOK
 	if err != nil {
-		status = statusOf(err)
+		status = httpStatus(err)
 	}
 	return v.show(status, "report.html", "Report", "report", page)
 }
 
-// reportPage shows the form for a report. With the number of an earlier report, the form has the
-// values of that report. With a subject, the form has the subject's kind, and the identifier if the
-// console remembers it.
+// reportPage shows the report form. The query can prefill it from an earlier report or from a
+// subject.
 func (c *Console) reportPage(v *visit) error {
-	again := v.URL.Query().Get("again")
-	if r := c.reports.get(again); r != nil {
-		return v.showReportForm(r.values, r.file, again, nil)
+	earlierNumber := v.URL.Query().Get("again")
+	if r := c.reports.get(earlierNumber); r != nil {
+		return v.showReportForm(r.values, r.file, earlierNumber, nil)
 	}
-	if c.node.Profile().SigningKey == "" { // an error now saves filling in the form
+	if c.node.Profile().SigningKey == "" { // fail before the user fills in the form
 		return v.showReportForm(nil, nil, "", client.ErrNoSigningKey)
 	}
-	return v.showReportForm(c.subjectInAddress(v.URL.Query()), nil, "", nil)
+	return v.showReportForm(c.subjectFromURL(v.URL.Query()), nil, "", nil)
 }
 
 var errNoRecords = newPageError("文件中没有任何记录，请核对是否选对文件、是否已保存", "file: has no records; check that it is the right file, and that it was saved")
 
 var errNoFile = newPageError("请选择文件，或填写单个标识", "file: is missing; choose a file, or type one identifier")
 
-// tryReport reads everything that would be reported, and sends nothing.
+// tryReport starts a trial of the submitted report.
 func (c *Console) tryReport(v *visit) error {
 	values, file, err := readUpload(v.Request)
 	if err != nil {
 		return v.showReportForm(values, nil, "", err)
 	}
-	again := values.Get("again")
-	if earlier := c.reports.get(again); earlier != nil && file == nil && earlier.file != nil && values.Get("value") == "" {
+	earlierNumber := values.Get("again")
+	if earlier := c.reports.get(earlierNumber); earlier != nil && file == nil && earlier.file != nil && values.Get("value") == "" {
 		if file, err = newUpload(earlier.file.Name, earlier.file.open()); err != nil {
 			return v.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: is no longer here; choose it again"))
 		}
@@ -145,55 +144,54 @@ func (c *Console) tryReport(v *visit) error {
 		file.close()
 		return v.showReportForm(values, nil, "", err)
 	}
-	r.trial = c.tasks.start(c.importTask(r, v.locale, true))
-	c.tasks.get(r.trial).wait(briefWait)
+	r.trialTaskID = c.tasks.start(c.importTask(r, v.locale, true))
+	c.tasks.get(r.trialTaskID).wait(briefWait)
 	return v.redirect("report/" + strconv.Itoa(c.reports.add(r)))
 }
 
-// sendReport starts the import, unless it was started before.
+// sendReport starts the import, unless it has already started.
 func (c *Console) sendReport(v *visit) error {
 	r := c.reports.get(v.PathValue("number"))
 	if r == nil {
 		return errForgottenReport
 	}
-	trial := c.tasks.get(r.trial)
+	trial := c.tasks.get(r.trialTaskID)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.sent == nil && trial.hasEnded() && trial.err == nil {
-		r.sent = new(c.tasks.start(c.importTask(r, v.locale, false)))
-		c.tasks.get(*r.sent).wait(briefWait)
+	if r.importTaskID == nil && trial.hasEnded() && trial.err == nil {
+		r.importTaskID = new(c.tasks.start(c.importTask(r, v.locale, false)))
+		c.tasks.get(*r.importTaskID).wait(briefWait)
 	}
 	return v.redirect("report/" + v.PathValue("number"))
 }
 
 var errForgottenReport = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
 
-// newestTask returns the task of the import, or the task of the trial if there is no import yet.
+// newestTask returns the import's task or, if the import has not started, the trial's task.
 func (c *Console) newestTask(r *report) (t *task, sent bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.sent != nil {
-		return c.tasks.get(*r.sent), true
+	if r.importTaskID != nil {
+		return c.tasks.get(*r.importTaskID), true
 	}
-	return c.tasks.get(r.trial), false
+	return c.tasks.get(r.trialTaskID), false
 }
 
 // reportedView is the result of a trial or an import.
 type reportedView struct {
 	*importResult
-	About        string // the subject, if there is no file
+	About        string // the subject, if no file was uploaded
 	Sent         bool
 	Number       string
-	Listed       int // number of accepted listings; a trial only counts them
+	Listed       int // listings accepted, or that would be accepted
 	Shown        []client.Reject
-	More         int // number of rejected lines that the page leaves out
-	Fault        *fault
+	More         int // number of rejected lines not shown
+	Fault        *errorView
 	Notes        []string
-	CommonValues string // values that the form gives to all records
+	CommonValues string // form values that apply to all records
 }
 
-// maxShownRejects is the largest number of rejected lines on the page. The file to download has up
-// to maxRejects.
+// maxShownRejects limits the rejected lines on the page. The CSV export contains up to maxRejects.
 const maxShownRejects = 50
 
 func (c *Console) reportedPage(v *visit) error {
@@ -211,14 +209,14 @@ func (c *Console) reportedPage(v *visit) error {
 		return v.showProgress(title, t)
 	}
 	result, _ := t.result.(*importResult)
-	fault := t.err
-	if !sent && fault == nil && result.Read == 0 {
-		fault = errNoRecords
+	reportErr := t.err
+	if !sent && reportErr == nil && result.Read == 0 {
+		reportErr = errNoRecords
 	}
-	if !sent && fault != nil {
-		return v.showReportForm(r.values, r.file, number, fault)
+	if !sent && reportErr != nil {
+		return v.showReportForm(r.values, r.file, number, reportErr)
 	}
-	page := &reportedView{importResult: result, Sent: sent, Number: number, Fault: v.faultOf(t.err), Notes: v.notesOf(result), CommonValues: v.commonValues(result),
+	page := &reportedView{importResult: result, Sent: sent, Number: number, Fault: v.explainError(t.err), Notes: v.importNotes(result), CommonValues: v.commonValues(result),
 		Listed: result.Accepted, Shown: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
 	if r.file == nil {
 		page.About = v.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
@@ -230,7 +228,7 @@ func (c *Console) reportedPage(v *visit) error {
 	return v.show(http.StatusOK, "reported.html", title, "", page)
 }
 
-func (c *Console) rejectsSheet(v *visit) error {
+func (c *Console) rejectsCSV(v *visit) error {
 	r := c.reports.get(v.PathValue("number"))
 	if r == nil {
 		return errForgottenReport
@@ -240,9 +238,9 @@ func (c *Console) rejectsSheet(v *visit) error {
 	if !t.hasEnded() || !ok {
 		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; load this table again when that is done")
 	}
-	sheet := [][]string{{v.translate("Line"), v.translate("What is wrong"), v.translate("Text in the file")}}
+	table := [][]string{{v.translate("Line"), v.translate("What is wrong"), v.translate("Text in the file")}}
 	for _, reject := range result.Rejects {
-		sheet = append(sheet, []string{strconv.Itoa(reject.Line), v.rejectReason(&reject), reject.Input})
+		table = append(table, []string{strconv.Itoa(reject.Line), v.rejectReason(&reject), reject.Input})
 	}
-	return v.sendSheet("rejected-lines", sheet)
+	return v.sendCSV("rejected-lines", table)
 }

@@ -99,8 +99,8 @@ func TestOneIdentifierIsReportedWithoutFile(t *testing.T) {
 func TestBadFormsOfReportsAreExplainedAndKept(t *testing.T) {
 	p := openConsole(t, &fakeNode{}, "")
 	for _, c := range []struct {
-		name, file, text, fault string
-		fields                  []string
+		name, file, text, formErr string
+		fields                    []string
 	}{
 		{"no file and no identifier", "", "", " is missing; choose a file", nil},
 		{"a file and an identifier", "a.csv", "x", "“One identifier” is given together with a file", []string{"value", "13800138000"}},
@@ -110,7 +110,7 @@ func TestBadFormsOfReportsAreExplainedAndKept(t *testing.T) {
 		{"an authority without a name", "a.txt", "13800138000", "“Name of that authority or list” is missing", []string{"kind", "phone", "origin", "authority"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			wantTexts(t, p.sendReport(400, c.file, c.text, append(c.fields, "reference", "case 17")...), c.fault, `value="case 17"`)
+			wantTexts(t, p.sendReport(400, c.file, c.text, append(c.fields, "reference", "case 17")...), c.formErr, `value="case 17"`)
 		})
 	}
 }
@@ -149,15 +149,15 @@ func TestFormErrorsNameTheirFieldInChinese(t *testing.T) {
 	p := openConsole(t, &fakeNode{}, "")
 	p.read(200, "ask?lang=zh-CN")
 	for _, c := range []struct {
-		fields []string
-		fault  string
+		fields  []string
+		formErr string
 	}{
 		{[]string{"kind", "card", "value", "6222021234567800999"}, "银行卡：校验位不正确，请核对卡号"},
 		{[]string{"kind", "ip", "value", "203.0.113.9", "amount_decimal", "3"}, "填写金额时必须填写币种"},
 		{[]string{"kind", "ip", "value", "203.0.113.9", "country", "中国"}, "受理国家或地区：&#34;中国&#34; 不是两位国家或地区代码，例如 CN"},
 		{[]string{"transaction_id", "T-1"}, "请打开“决策记录”"},
 	} {
-		wantTexts(t, p.send(400, "ask", c.fields...), c.fault)
+		wantTexts(t, p.send(400, "ask", c.fields...), c.formErr)
 	}
 	wantTexts(t, p.sendReport(200, "list.csv", "card,level\n4111111111111111,较高\n", "kind", ""), "风险等级：&#34;较高&#34; 不是 1 至 3 的整数：1 为高，2 为中，3 为低")
 	wantTexts(t, p.sendReport(400, "", ""), "请选择文件，或填写单个标识")
@@ -176,14 +176,14 @@ func TestTrialHidesValuesThatFileOverrides(t *testing.T) {
 func TestFilesWithoutTableAreExplained(t *testing.T) {
 	p := openConsole(t, &fakeNode{}, "")
 	p.read(200, "report?lang=zh-CN")
-	for _, c := range []struct{ name, text, fault string }{
+	for _, c := range []struct{ name, text, formErr string }{
 		{"empty.csv", "", "文件中没有任何记录"},
 		{"title.csv", "手机号,备注\n", "文件中没有任何记录"},
 		{"photo.jpg", "\xff\xd8\xff\xe0\x00\x10JFIF\n\n\n", "文件：是图片而不是名单"},
 		{"scan.pdf", "%PDF-1.4\n1 0 obj\n", "文件：是 PDF 文档而不是名单"},
 		{"old.xls", "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "旧版 Excel"},
 	} {
-		wantTexts(t, p.sendReport(400, c.name, c.text, "kind", "phone"), c.fault)
+		wantTexts(t, p.sendReport(400, c.name, c.text, "kind", "phone"), c.formErr)
 	}
 	wantTexts(t, p.sendReport(200, "levels.csv", "名单\n手机号;风险等级\n13800138000;一级\n", "kind", ""), "可报送</dt><dd>1", "表头在第 2 行", "以分号分隔")
 }

@@ -18,29 +18,29 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// maxRejects is the largest number of rejected lines that a report remembers.
+// maxRejects limits how many rejected lines are kept for a report.
 const maxRejects = 100_000
 
-// importResult is the result of an import, or of its trial, which reads the records and sends
-// nothing.
+// importResult is the result of an import or of its dry run, called a trial.
 type importResult struct {
 	client.ImportResult
 	Rejects []client.Reject // the first maxRejects, sorted by line
-	Form    string          // how the file was recognised
+	Form    string          // the detected file format
 	Unused  []string        // columns that were not used
-	LeftOut map[string]int  // rows of a published list that were left out, by reason
-	Item    risk.Item       // values that the form gives to all records
-	Tier    risk.Tier       // how well the reports are proven, unless a column says it
-	Columns []client.Column // columns of the file, with their fields
-	Sheets  []string        // sheets that were not read
-	States  []string        // words in the column of states that are not known
-	First   []string        // the first rows of a table, as the program has read them
+	LeftOut map[string]int  // skipped rows of a published list, by reason
+	Item    risk.Item       // default values from the form
+	Tier    risk.Tier       // default strength of evidence
+	Columns []client.Column // mapping of the file's columns to fields
+	Sheets  []string        // worksheets that were not read
+	States  []string        // unrecognized values in the state column
+	First   []string        // preview of the first parsed rows
 }
 
 // previewRows is the number of rows that a trial shows.
 const previewRows = 3
 
-// importTask returns the work of a task: the import of a report, or only its trial.
+// importTask returns a task function that imports a report or, if trial is set, only simulates the
+// import.
 func (c *Console) importTask(r *report, l locale, trial bool) func(context.Context, *task) (any, error) {
 	return func(ctx context.Context, t *task) (any, error) {
 		result := &importResult{}
@@ -56,7 +56,7 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 		}
 		total := uint64(0)
 		if !trial {
-			total = uint64(c.tasks.get(r.trial).result.(*importResult).Read)
+			total = uint64(c.tasks.get(r.trialTaskID).result.(*importResult).Read)
 		}
 		importer.Progress = func(read int) {
 			t.setProgress(progress{Text: l.translate("The lines are being read."), Done: uint64(read), Total: total})
@@ -71,7 +71,7 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 		}
 		result.ImportResult, err = importer.Run(ctx, rows)
 		result.Item, result.Tier = importer.Template.Item, importer.Template.Body.Tier
-		result.recordForm(rows)
+		result.recordFormat(rows)
 		if !trial && err == nil && r.file == nil {
 			c.rememberReported(ctx, importer.Template.Kind, r.values.Get("value"))
 		}
@@ -79,32 +79,32 @@ func (c *Console) importTask(r *report, l locale, trial bool) func(context.Conte
 	}
 }
 
-// rememberReported keeps a reported identifier in memory, so that the list of own listings shows
-// it. After an error, that list shows only the kind of the identifier.
+// rememberReported caches a reported identifier in memory, so that the listings page can show it.
+// If that fails, the page shows only the identifier's kind.
 func (c *Console) rememberReported(ctx context.Context, kind risk.Kind, value string) {
 	if s, err := c.node.ListedSubject(ctx, kind, value); err == nil {
-		(&searchDesk{Console: c}).remember(s, value)
+		(&searchHandlers{Console: c}).rememberIdentifier(s, value)
 	}
 }
 
-// recordForm records how a file was understood. It is called after the file has been read.
-func (r *importResult) recordForm(rows *client.RowReader) {
+// recordFormat records how the file was interpreted. Call it after the file has been read.
+func (r *importResult) recordFormat(rows *client.RowReader) {
 	r.Sheets, r.States = rows.OtherSheets, rows.UnknownStates
 	r.Form, r.Unused, r.LeftOut, r.Columns = rows.Form(), rows.Unused, rows.LeftOut(), rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
 
-// prepareImport opens the file and prepares the import, as `risknet list import` does.
+// prepareImport opens the file and sets up the importer, as `risknet list import` does.
 func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*client.Importer, *client.RowReader, error) {
 	template, options, err := r.template(wallclock.Now())
 	if err != nil {
 		return nil, nil, err
 	}
-	in, source := io.Reader(strings.NewReader(r.values.Get("value"))), ""
+	input, source := io.Reader(strings.NewReader(r.values.Get("value"))), ""
 	if r.file != nil {
-		in, source = r.file.open(), client.SourceOf(r.file.Name)
+		input, source = r.file.open(), client.SourceOf(r.file.Name)
 	}
-	rows, err := template.OpenRows(in, time.Time{}, options)
+	rows, err := template.OpenRows(input, time.Time{}, options)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,9 +117,9 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 	hasColumn := func(field string) bool {
 		return slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == field })
 	}
-	if !hasColumn("code") && !hasColumn("expires") { // no column has other types or ends
-		isChosen := r.values.Get("expires") != wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)
-		if err := c.node.FitLife(ctx, &template, isChosen); err != nil {
+	if !hasColumn("code") && !hasColumn("expires") { // all records share the form's risk type and expiry
+		isCustomExpiry := r.values.Get("expires") != wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)
+		if err := c.node.FitLife(ctx, &template, isCustomExpiry); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -127,10 +127,10 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 	if err != nil {
 		return nil, nil, err
 	}
-	// The importer calls AskCodeTable to ask whose risk types the numbers are. Here, the question
-	// becomes an error, because the form has a field for the answer.
+	// The importer calls AskCodeTable if it cannot tell whether risk codes refer to merchants or to
+	// individuals. The console cannot prompt, so it fails and the user sets the form field.
 	importer := &client.Importer{Template: template, Source: source, Exact: r.values.Get("exact") != "",
-		AskCodeTable: func(unsure *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, unsure }}
+		AskCodeTable: func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }}
 	if name := r.values.Get("here"); name != "" {
 		advice, err := risk.ParseAdvice(name)
 		if err != nil {
@@ -145,13 +145,13 @@ func (c *Console) prepareImport(ctx context.Context, r *report, trial bool) (*cl
 		return nil, nil, err
 	}
 	if rows.Delists() {
-		importer.Standing = importer.Past // ends listings that have ended in the file
+		importer.Standing = importer.Past // needed to end listings that the file marks as ended
 	}
 	return importer, rows, nil
 }
 
-// commonValues lists the values that the form gives to all records. It leaves out fields that have
-// a column in the file.
+// commonValues lists the form values that apply to all records, omitting fields that the file has a
+// column for.
 func (l locale) commonValues(r *importResult) string {
 	var texts []string
 	for _, value := range []struct{ field, text string }{
@@ -165,10 +165,10 @@ func (l locale) commonValues(r *importResult) string {
 	return strings.Join(texts, "; ")
 }
 
-// notesOf returns notes about a file, for example about columns that were not used.
-func (l locale) notesOf(result *importResult) (notes []string) {
+// importNotes returns remarks on an import, such as which columns were ignored.
+func (l locale) importNotes(result *importResult) (notes []string) {
 	if result.Form != "" {
-		notes = append(notes, l.translate("Read as: %s.", l.formOf(result.Form)))
+		notes = append(notes, l.translate("Read as: %s.", l.describeFormat(result.Form)))
 	}
 	if len(result.Unused) > 0 {
 		notes = append(notes, l.translate("Columns that are not used: %s. To use one, name its field under “Columns”, such as %s=note.", strings.Join(result.Unused, ", "), result.Unused[0]))
@@ -180,7 +180,7 @@ func (l locale) notesOf(result *importResult) (notes []string) {
 		notes = append(notes, l.translate("These words are not known as states, so their rows are not left out: %s.", strings.Join(result.States, ", ")))
 	}
 	if len(result.First) > 0 {
-		notes = append(notes, l.translate("The first rows are understood as: %s.", l.rowsOf(result.First)))
+		notes = append(notes, l.translate("The first rows are understood as: %s.", l.formatPreview(result.First)))
 	}
 	if result.Zone != "" {
 		notes = append(notes, l.translate("Dates are days in %s.", result.Zone))
@@ -199,56 +199,55 @@ func (l locale) notesOf(result *importResult) (notes []string) {
 			notes = append(notes, l.translate("Code %d, of %d records, is no risk type; the nearest is %d.", code, result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
 		}
 	}
-	for _, why := range slices.Sorted(maps.Keys(result.LeftOut)) {
-		notes = append(notes, l.translate("Left out: %d. %s", result.LeftOut[why], why))
+	for _, reason := range slices.Sorted(maps.Keys(result.LeftOut)) {
+		notes = append(notes, l.translate("Left out: %d. %s", result.LeftOut[reason], reason))
 	}
 	return notes
 }
 
-var lineNumber = regexp.MustCompile(`^line (\d+): `)
+var lineNumberPrefix = regexp.MustCompile(`^line (\d+): `)
 
-// rowsOf joins the lines of [client.PreviewRows]. Their fields have the names that columns can be
-// mapped to.
-func (l locale) rowsOf(lines []string) string {
+// formatPreview joins the lines from [client.PreviewRows]. Field names are not translated, because users
+// type them in column mappings.
+func (l locale) formatPreview(lines []string) string {
 	if !l.chinese {
 		return strings.Join(lines, "; ")
 	}
 	texts := make([]string, len(lines))
 	for i, line := range lines {
-		texts[i] = lineNumber.ReplaceAllString(line, "第 $1 行：")
+		texts[i] = lineNumberPrefix.ReplaceAllString(line, "第 $1 行：")
 	}
 	return strings.Join(texts, "；")
 }
 
-// formatPattern matches the parts of [client.RowReader.Form] that have a translation. The others
-// are names.
+// formatPattern matches the translatable parts of [client.RowReader.Form].
 var formatPattern = regexp.MustCompile(`^the sheet "(.*)" of a workbook|header in line (\d+)$|semicolons|tabs|bars`)
 
-// formOf describes in the language of the page how a file was saved.
-func (l locale) formOf(text string) string {
+// describeFormat translates the description of a file's format.
+func (l locale) describeFormat(text string) string {
 	if !l.chinese {
 		return text
 	}
 	return formatPattern.ReplaceAllStringFunc(text, func(part string) string {
-		found := formatPattern.FindStringSubmatch(part)
+		match := formatPattern.FindStringSubmatch(part)
 		switch {
-		case found[1] != "":
-			return "工作表“" + found[1] + "”"
-		case found[2] != "":
-			return "表头在第 " + found[2] + " 行"
+		case match[1] != "":
+			return "工作表“" + match[1] + "”"
+		case match[2] != "":
+			return "表头在第 " + match[2] + " 行"
 		}
 		return map[string]string{"semicolons": "以分号分隔", "tabs": "以制表符分隔", "bars": "以竖线分隔"}[part]
 	})
 }
 
-// wait waits until the task ends, but no longer than maxWait. So a short task shows its result at
-// once, without a page about its progress.
+// wait blocks until the task ends or maxWait has passed. This lets a short task show its result
+// without a progress page.
 func (t *task) wait(maxWait time.Duration) {
 	select {
-	case <-t.ended:
+	case <-t.done:
 	case <-time.After(maxWait):
 	}
 }
 
-// Changed counts the listings that existed before, and that the import has revised or extended.
+// Changed returns the number of existing listings that the import revised or extended.
 func (r *importResult) Changed() int { return r.Revised + r.Extended }

@@ -14,19 +14,19 @@ type riskNode interface {
 	partnerNode
 	Check(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Decision(ctx context.Context, id string) (*apiv1.Decision, error)
-	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, each func(*apiv1.ListDecisionsResponse) error) (next string, err error)
+	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, fn func(*apiv1.ListDecisionsResponse) error) (next string, err error)
 	DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error)
-	Find(ctx context.Context, filter *apiv1.FindListingsRequest, each func(*apiv1.FindListingsResponse) error) (next string, err error)
+	Find(ctx context.Context, filter *apiv1.FindListingsRequest, fn func(*apiv1.FindListingsResponse) error) (next string, err error)
 	ListedSubject(ctx context.Context, kind risk.Kind, value string) (*apiv1.Subject, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 
 	KeptDays(ctx context.Context, from, to string, own bool) ([]*apiv1.ClosedDay, error)
-	Inbox(ctx context.Context, after uint64, states []string, each func(*apiv1.InboxEntry) error) error
+	Inbox(ctx context.Context, after uint64, states []string, fn func(*apiv1.InboxEntry) error) error
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
 	HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
 	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.Named, []*apiv1.AskedToken, error)
 	WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error)
-	WatchAlerts(ctx context.Context, after uint64, follow bool, each func(*apiv1.Alert) error) error
+	WatchAlerts(ctx context.Context, after uint64, follow bool, fn func(*apiv1.Alert) error) error
 
 	OverridesWithoutListing(ctx context.Context, limit int) (list []*apiv1.Override, hasMore bool, err error)
 	PutOverride(ctx context.Context, e client.Exception) ([]*apiv1.Override, error)
@@ -48,7 +48,7 @@ func (c *Console) riskPages() pages {
 
 		"GET /decisions":       c.decisionsPage,
 		"POST /decisions":      c.searchDecisions,
-		"GET /decisions.csv":   c.decisionsSheet,
+		"GET /decisions.csv":   c.decisionsCSV,
 		"GET /decisions/{id}":  c.decisionPage,
 		"POST /decisions/{id}": c.recordOutcome,
 
@@ -58,17 +58,17 @@ func (c *Console) riskPages() pages {
 		"POST /report":                     c.tryReport,
 		"GET /report/{number}":             c.reportedPage,
 		"POST /report/{number}":            c.sendReport,
-		"GET /report/{number}/rejects.csv": c.rejectsSheet,
+		"GET /report/{number}/rejects.csv": c.rejectsCSV,
 
 		"GET /inspections":  c.inspectionsPage,
 		"POST /inspections": c.addInspections,
 
 		"GET /listings":                    c.listingsPage,
 		"POST /listings":                   c.searchListings,
-		"GET /listings.csv":                c.listingsSheet,
+		"GET /listings.csv":                c.listingsCSV,
 		"POST /found":                      c.startListingSearch,
-		"GET /found/{number}":              c.foundPage,
-		"GET /found/{number}/listings.csv": c.foundSheet,
+		"GET /found/{number}":              c.searchResultPage,
+		"GET /found/{number}/listings.csv": c.searchResultCSV,
 
 		"GET /listings/{id}":         c.listingPage,
 		"GET /listings/{id}/extend":  c.extendPage,
@@ -77,24 +77,24 @@ func (c *Console) riskPages() pages {
 		"POST /listings/{id}/lift":   c.liftListing,
 
 		"GET /alerts":            c.alertsPage,
-		"GET /alerts.csv":        c.alertsSheet,
+		"GET /alerts.csv":        c.alertsCSV,
 		"GET /alerts/{listing}":  c.alertPage,
 		"POST /alerts/{listing}": c.handleAlert,
 
 		"GET /inbox":        c.inboxPage,
-		"GET /inbox.csv":    c.inboxSheet,
+		"GET /inbox.csv":    c.inboxCSV,
 		"POST /inbox/{id}":  c.handleEntry,
 		"POST /inbox-watch": c.watchCustomers,
-		"POST /inbox-name":  c.namePerson,
+		"POST /inbox-name":  c.changeUserName,
 
 		"GET /month":       c.monthPage,
-		"GET /month.csv":   c.monthSheet,
+		"GET /month.csv":   c.monthCSV,
 		"GET /month.xlsx":  c.monthWorkbook,
-		"GET /month/print": c.monthPrinted,
+		"GET /month/print": c.monthPrintPage,
 
 		"GET /exceptions":         c.exceptionsPage,
 		"POST /exceptions":        c.addException,
-		"GET /exceptions.csv":     c.exceptionsSheet,
+		"GET /exceptions.csv":     c.exceptionsCSV,
 		"GET /exceptions/extend":  c.extendExceptionPage,
 		"POST /exceptions/extend": c.extendException,
 		"GET /exceptions/end":     c.endExceptionPage,

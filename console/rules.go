@@ -16,26 +16,25 @@ import (
 )
 
 const (
-	// A hit is a payment that a rule has matched. hitsSpan is the time before now in which hits are
-	// counted.
-	hitsSpan = 24 * time.Hour
-	// hitsSeconds is the longest time for which a node counts hits, in seconds. It is shorter than
-	// requestTimeout, because the page waits for the result.
-	hitsSeconds = 20
+	// hitsWindow is how far back rule hits are counted. A hit is a payment that a rule matched.
+	hitsWindow = 24 * time.Hour
+	// hitsTimeoutSeconds limits how long a node spends counting hits. It must be below requestTimeout,
+	// because the page waits for the result.
+	hitsTimeoutSeconds = 20
 )
 
-// rulesView is the page with the rules of one rule set, and with a history of all rule sets.
-// Without a version in the address, it shows the rules of the active set.
+// rulesView is the page with one rule set and the history of all sets. It defaults to the active
+// set.
 type rulesView struct {
 	Version        uint32
 	InForce        bool
-	WasActive      bool  // it was active before, but is not now
-	Since          int64 // active since then, in Unix ms; 0 if that is not known
+	WasActive      bool  // active earlier, but not now
+	Since          int64 // activation time in Unix ms; 0 if unknown
 	Rules          []ruleRow
-	Counted        bool // the hits of the rules were counted
+	Counted        bool // Rules includes hit counts
 	Notices        []string
 	History        []historyRow
-	Sheet          string // address of the rules as a CSV file
+	Sheet          string // URL of the CSV export
 	CanCountHits   bool   // the page offers to count hits
 	CanAskMembers  bool   // the hub may ask the members for their hits
 	CanChangeRules bool   // the hub may change the active rules
@@ -43,24 +42,24 @@ type rulesView struct {
 	pager
 }
 
-// historyRow is a rule set that was published.
+// historyRow is a published rule set.
 type historyRow struct {
 	*apiv1.RuleSet
-	WasInForce bool   // it is or was active; one key can restore it
-	Stage      string // its stage in words, such as shadow; empty if it is in none
-	Since      int64  // active since then, in Unix ms; 0 if not active, or not known
+	WasInForce bool   // is or was active, so one signature can restore it
+	Stage      string // rollout stage, such as shadow; empty if not staged
+	Since      int64  // activation time in Unix ms; 0 if inactive or unknown
 }
 
-// historyRows is how many rule sets a page of the history has, the newest first.
-const historyRows = 20
+// historyPageSize is the page size of the history.
+const historyPageSize = 20
 
-func (v *visit) historyOf(sets *apiv1.RuleSetsResponse) (rows []historyRow, p pager, err error) {
-	if p, err = v.newPager("rules", len(sets.RuleSets), historyRows); err != nil {
+func (v *visit) ruleSetHistory(sets *apiv1.RuleSetsResponse) (rows []historyRow, p pager, err error) {
+	if p, err = v.newPager("rules", len(sets.RuleSets), historyPageSize); err != nil {
 		return nil, p, err
 	}
-	newest := slices.Clone(sets.RuleSets)
-	slices.SortFunc(newest, func(a, b *apiv1.RuleSet) int { return cmp.Compare(b.Version, a.Version) })
-	for _, set := range newest[p.from:p.to] {
+	newestFirst := slices.Clone(sets.RuleSets)
+	slices.SortFunc(newestFirst, func(a, b *apiv1.RuleSet) int { return cmp.Compare(b.Version, a.Version) })
+	for _, set := range newestFirst[p.from:p.to] {
 		row := historyRow{RuleSet: set, WasInForce: set.State != risk.RulesPublished.String()}
 		if sets.Staged != nil && set.Version == sets.Staged.Version {
 			row.Stage = v.format(explain.Stage(sets.Staged))
@@ -77,7 +76,7 @@ type ruleRow struct {
 	*rules.Rule
 	Shadow         bool
 	OffUntil, Hits int64
-	Refusals       string // how the payments ended that the rule has refused
+	Refusals       string // outcomes of the payments that the rule refused
 }
 
 func (c *Console) rulesPage(v *visit) error {
@@ -85,8 +84,8 @@ func (c *Console) rulesPage(v *visit) error {
 	if err != nil {
 		return err
 	}
-	pageAddress := address(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query()) // address of the same page for a colleague
-	return v.show(http.StatusOK, "rules.html", "Rules", pageAddress, page)
+	sharedURL := pageURL(strings.TrimPrefix(v.URL.Path, "/"), v.URL.Query())
+	return v.show(http.StatusOK, "rules.html", "Rules", sharedURL, page)
 }
 
 func (c *Console) readRules(v *visit) (*rulesView, error) {
@@ -96,7 +95,7 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 	}
 	role := c.node.Profile().Role()
 	page := &rulesView{Version: sets.Active, Active: sets.Active, CanChangeRules: role == roleHub}
-	if page.History, page.pager, err = v.historyOf(sets); err != nil {
+	if page.History, page.pager, err = v.ruleSetHistory(sets); err != nil {
 		return nil, err
 	}
 	if text := v.URL.Query().Get("version"); text != "" {
@@ -126,18 +125,18 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 	if err != nil {
 		return nil, newPageError("该规则集需要更新版本的 risknet，请先升级程序", "version: this rule set is written for a newer program; update risknet")
 	}
-	off := map[string]int64{}
+	offUntil := map[string]int64{}
 	if page.InForce {
 		page.Since = sets.ActiveSinceMs
 		for _, o := range sets.Off {
-			off[o.Rule] = o.UntilMs
+			offUntil[o.Rule] = o.UntilMs
 		}
 	}
 	for _, r := range set.Rules {
-		page.Rules = append(page.Rules, ruleRow{Rule: r, Shadow: r.Mode == rules.Shadow, OffUntil: off[r.ID]})
+		page.Rules = append(page.Rules, ruleRow{Rule: r, Shadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
 	}
 	query := v.URL.Query()
-	page.Sheet, page.CanCountHits = address("rules.csv", query), page.InForce && !query.Has("hits") && role != roleAuditor
+	page.Sheet, page.CanCountHits = pageURL("rules.csv", query), page.InForce && !query.Has("hits") && role != roleAuditor
 	page.CanAskMembers = page.InForce && role == roleHub
 	if page.InForce && query.Has("hits") {
 		return page, c.countHits(v, page)
@@ -145,9 +144,9 @@ func (c *Console) readRules(v *visit) (*rulesView, error) {
 	return page, nil
 }
 
-// countHits adds to each rule the number of the institution's own payments that matched it.
+// countHits sets, for each rule, how many of the institution's own payments it matched.
 func (c *Console) countHits(v *visit, page *rulesView) error {
-	result, err := c.node.CountHits(v.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsSpan).UnixMilli(), Seconds: hitsSeconds})
+	result, err := c.node.CountHits(v.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
 	if err != nil {
 		return err
 	}
@@ -167,12 +166,12 @@ func (c *Console) countHits(v *visit, page *rulesView) error {
 	return nil
 }
 
-func (c *Console) rulesSheet(v *visit) error {
+func (c *Console) rulesCSV(v *visit) error {
 	page, err := c.readRules(v)
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{v.translate("Rule"), v.translate("Advice"), v.translate("Phase"), v.translate("Explanation"), v.translate("Condition"), v.translate("State"), v.translate("Hits")}}
+	table := [][]string{{v.translate("Rule"), v.translate("Advice"), v.translate("Phase"), v.translate("Explanation"), v.translate("Condition"), v.translate("State"), v.translate("Hits")}}
 	for _, r := range page.Rules {
 		state, hits := r.Mode.String(), ""
 		if r.OffUntil != 0 {
@@ -181,7 +180,7 @@ func (c *Console) rulesSheet(v *visit) error {
 		if page.Counted {
 			hits = strconv.FormatInt(r.Hits, 10)
 		}
-		sheet = append(sheet, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), v.either(r.ReasonEN, r.ReasonZH), r.When, state, hits})
+		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), v.either(r.ReasonEN, r.ReasonZH), r.When, state, hits})
 	}
-	return v.sendSheet("rules-"+strconv.FormatUint(uint64(page.Version), 10), sheet)
+	return v.sendCSV("rules-"+strconv.FormatUint(uint64(page.Version), 10), table)
 }

@@ -12,24 +12,24 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// searchDesk has the pages of the search and of a subject. It keeps the last searches and their
+// searchHandlers serves the search pages and the page of a subject. It caches recent searches and their
 // results in memory.
-type searchDesk struct {
+type searchHandlers struct {
 	*Console
-	typed      rememberedValues[typedText]
+	queries    rememberedValues[searchQuery]
 	activities rememberedValues[activityCache]
 }
 
-// typedText is a text from the search field. The text can have identifiers, so it is kept in memory
-// only.
-type typedText struct {
+// searchQuery is a search query and its results. A query may contain raw identifiers, so it is held
+// in memory only.
+type searchQuery struct {
 	text    string
-	isOrder bool                              // the person has confirmed that it is an order number
+	isOrder bool                              // the user confirmed that it is an order number
 	results [2]backgroundValue[[]resultsPart] // results in English and in Chinese
 }
 
 func (c *Console) searchPages() pages {
-	d := &searchDesk{Console: c}
+	d := &searchHandlers{Console: c}
 	return pages{
 		"GET /search":          d.searchPage,
 		"POST /search":         d.search,
@@ -38,72 +38,70 @@ func (c *Console) searchPages() pages {
 	}
 }
 
-// resultsView is the search page, with the results if a text was typed.
+// resultsView is the search page, including any results.
 type resultsView struct {
 	Typed       string // empty before a search
 	Parts       []resultsPart
 	IsLoading   bool // the search is still running
-	Fault       *fault
-	HasPayments bool // the person's institution has payments
+	Fault       *errorView
+	HasPayments bool // false for auditors, who see no payments
 }
 
-// resultsPart has the results for one line of the typed text. If a line has several numbers, it can
-// have a resultsPart for each number.
+// resultsPart holds the results for one line of the query, or for one number within a line.
 type resultsPart struct {
 	Text string
-	Hits []hit
-	// AsksIfOrder is true if the page asks whether the text is the number of an order. Orders are
-	// searched only if the person confirms that.
+	Hits []searchHit
+	// AsksIfOrder makes the page ask whether the text is an order number. Orders are searched only
+	// after the user confirms.
 	AsksIfOrder   bool
-	Places        string   // the places that were searched
-	Gaps          []string // the places that could not be searched, each with the reason
-	MissingReason string   // why no entry or listing can have this number; or empty
+	Places        string   // the kinds of records that were searched
+	Gaps          []string // errors from kinds that could not be searched
+	MissingReason string   // why no entry or listing has this number, if known
 }
 
-// hit is one result of a search, with the address of its page.
-type hit struct {
+// searchHit is one search result.
+type searchHit struct {
 	Badge, Colour string
 	Text, More    string
 	AtMS          int64 // 0 if the hit has no time
 	Address       string
 }
 
-func (d *searchDesk) hasPayments() bool { return d.node.Profile().Role() != roleAuditor }
+func (h *searchHandlers) hasPayments() bool { return h.node.Profile().Role() != roleAuditor }
 
-func (d *searchDesk) searchPage(v *visit) error {
-	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", &resultsView{HasPayments: d.hasPayments()})
+func (h *searchHandlers) searchPage(v *visit) error {
+	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", &resultsView{HasPayments: h.hasPayments()})
 }
 
-// search remembers the text, and redirects to the results. The address has a number in place of the
-// text, because the text can be an identifier.
-func (d *searchDesk) search(v *visit) error {
+// search stores the query and redirects to the results. The URL contains only a sequence number,
+// because the query may be a raw identifier.
+func (h *searchHandlers) search(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	return v.redirect("search/" + strconv.Itoa(d.typed.add(&typedText{text: v.PostForm.Get("q"), isOrder: v.PostForm.Get("as") == "order"})))
+	return v.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: v.PostForm.Get("q"), isOrder: v.PostForm.Get("as") == "order"})))
 }
 
-var errForgottenText = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this console no longer has this search; type the text again")
+var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this console no longer has this search; type the text again")
 
-// resultsPage shows the results of a search. If there is a single result, it redirects to the page
-// of that result, unless a place could not be searched or the text can also be the number of an
-// order.
-func (d *searchDesk) resultsPage(v *visit) error {
+// resultsPage shows the results of a search. It redirects straight to a single result, unless part
+// of the search failed or the query might also be an order number.
+func (h *searchHandlers) resultsPage(v *visit) error {
 	number, err := strconv.Atoi(v.PathValue("number"))
 	if err != nil {
 		return errNoPage
 	}
-	t := d.typed.get(number)
-	if t == nil {
-		return errForgottenText
+	query := h.queries.get(number)
+	if query == nil {
+		return errSearchExpired
 	}
-	page := &resultsView{Typed: t.text, HasPayments: d.hasPayments()}
-	list, err := client.ParseSearch(t.text)
+	page := &resultsView{Typed: query.text, HasPayments: h.hasPayments()}
+	lines, err := client.ParseSearch(query.text)
 	if err != nil {
-		page.Fault = v.faultOf(err)
+		page.Fault = v.explainError(err)
 		return v.show(http.StatusBadRequest, "search.html", v.either("Search", "查找"), "", page)
 	}
-	parts, foundMS := d.findAll(v, t, list)(briefWait)
+	parts, foundMS := h.findAll(v, query, lines)(briefWait)
 	page.Parts, page.IsLoading = parts, foundMS == 0
 	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Gaps) == 0 {
 		return v.redirect(parts[0].Hits[0].Address)
@@ -111,36 +109,36 @@ func (d *searchDesk) resultsPage(v *visit) error {
 	return v.show(http.StatusOK, "search.html", v.either("Search", "查找"), "", page)
 }
 
-// resultsMaxAge is the time after which a search is repeated if its page is loaded again.
+// resultsMaxAge is how long results are cached before a reload repeats the search.
 const resultsMaxAge = 2 * time.Second
 
-// findAll starts to search for each line. The returned function waits for the results, but no
-// longer than its argument.
-func (d *searchDesk) findAll(v *visit, t *typedText, list []client.SearchText) func(time.Duration) ([]resultsPart, int64) {
+// findAll starts searching for every line in the background. The returned function waits for the
+// results up to a timeout.
+func (h *searchHandlers) findAll(v *visit, query *searchQuery, lines []client.SearchText) func(time.Duration) ([]resultsPart, int64) {
 	language := 0
 	if v.chinese {
 		language = 1
 	}
-	return t.results[language].refresh(resultsMaxAge, d.tasks.running.Go, func() (parts []resultsPart, err error) {
-		ctx, cancel := context.WithTimeout(d.tasks.context, requestTimeout)
+	return query.results[language].refresh(resultsMaxAge, h.tasks.running.Go, func() (parts []resultsPart, err error) {
+		ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 		defer cancel()
-		// The search can take longer than the request, so it has a context of its own.
+		// The search may outlive the request, so it uses a separate context.
 		background := &visit{Request: v.WithContext(ctx), console: v.console, locale: v.locale}
-		for i := range list {
-			parts = append(parts, d.findEach(background, &list[i], t.isOrder)...)
+		for i := range lines {
+			parts = append(parts, h.findLineOrNumbers(background, &lines[i], query.isOrder)...)
 		}
 		return parts, nil
 	})
 }
 
-// aboutPage returns the address of the page about a subject.
-func aboutPage(s *apiv1.Subject) string {
-	return address("about", map[string][]string{"subject": {subjectText(&apiv1.Subject{Kind: s.Kind, Tokens: s.Tokens})}})
+// subjectURL returns the URL of a subject's page.
+func subjectURL(s *apiv1.Subject) string {
+	return pageURL("about", map[string][]string{"subject": {encodeSubject(&apiv1.Subject{Kind: s.Kind, Tokens: s.Tokens})}})
 }
 
-// isMissing reports whether an error means that there is no such record: the node does not have it,
-// or no record can have such a name. After any other error, the record may exist.
-func isMissing(err error) bool {
+// isNotFound reports whether err proves that a record does not exist, either because the node lacks
+// it or because the id is malformed.
+func isNotFound(err error) bool {
 	call, ok := errors.AsType[*client.CallError](err)
 	return ok && (call.IsNotFound() || call.Misused())
 }

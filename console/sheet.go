@@ -8,12 +8,12 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 )
 
-// isLongNumber reports whether a cell is a number that spreadsheets would round, such as the number
-// of an order. They keep 15 digits.
+// isLongNumber reports whether a cell is a number that spreadsheets would round. They keep only 15
+// digits, and order numbers are often longer.
 func isLongNumber(cell string) bool { return len(cell) > 15 && strings.Trim(cell, "0123456789") == "" }
 
-// idCell marks the id of a listing as text. Otherwise a spreadsheet reads it as a number, and
-// writes 41.10 as 41.1. Commands that read the table remove the mark.
+// idCell marks a listing id as text. Otherwise a spreadsheet would turn 41.10 into 41.1. Commands
+// that import the file strip the mark.
 func idCell(id string) string {
 	if id == "" {
 		return ""
@@ -21,10 +21,10 @@ func idCell(id string) string {
 	return "'" + id
 }
 
-// sendSheet sends a table as a CSV file in UTF-8. It marks cells as text if a spreadsheet would run
-// or change them, such as formulas and long numbers.
-func (v *visit) sendSheet(name string, rows [][]string) error {
-	out := bytes.NewBufferString("\ufeff") // without this mark, spreadsheets on Windows garble Chinese
+// sendCSV serves rows as a UTF-8 CSV download. Cells that a spreadsheet would evaluate or alter,
+// such as formulas and long numbers, are marked as text.
+func (v *visit) sendCSV(name string, rows [][]string) error {
+	out := bytes.NewBufferString("\ufeff") // without a BOM, spreadsheets on Windows garble Chinese
 	w := csv.NewWriter(out)
 	for _, row := range rows {
 		for i, cell := range row {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestSilenceEndsWithFirstAnswer(t *testing.T) {
-	var s silences
+	var s outageTracker
 	start := time.Date(2020, 3, 4, 18, 50, 0, 0, time.Local)
 	for i, role := range []string{"voter", "down", "down", "voter", "voter"} {
 		s.record([]*apiv1.StatusRow{{Name: "n3", Role: role}}, start.Add(time.Duration(2*i)*time.Minute))

@@ -19,37 +19,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// startWait is the time for which the start page waits for the stopped payments. If reading them
-// takes longer, the page shows them when it is loaded again.
+// startWait is how long the start page waits for the stopped payments. If they take longer, they
+// appear on the next reload.
 const startWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
-	Count   string // number of hold requests that lapse soon, for the title
+	Count   string // hold requests about to lapse, shown in the title
 	Day     string
 	Waiting []todo // tasks
-	Notices []todo // news about which nobody has to do anything
+	Notices []todo // items that need no action
 	Entries string // text of the link to the inbox
 
-	HourNews *dayNews // the last 24 hours; nil if the node does not count payments
+	HourNews *dayNews // nil if the node does not count payments
 	Figures  []stat
 
-	Stopped, All template.HTML // charts of the stopped payments, and of all payments
+	Stopped, All template.HTML // hourly charts of stopped and of all payments
 	Reasons      []bar
-	Counted      string // says that only a part of the payments was read, or empty
+	Counted      string // caveat shown if only some payments were read
 	Refusals     []refusalRow
-	AllRefusals  string // address of the page with all refusals
-	Loading      bool   // stopped payments are still being read
-	Fault        *fault // why some numbers are missing
+	AllRefusals  string     // URL of the list of all refusals
+	Loading      bool       // stopped payments are still being read
+	Fault        *errorView // why some numbers are missing
 }
 
-// dayNews says whether the last 24 hours were as usual.
+// dayNews reports whether the last 24 hours were normal.
 type dayNews struct {
-	Odd  []oddRow // the unusual hours
-	Text string   // text if no hour was unusual
+	Odd  []unusualHourRow // the unusual hours
+	Text string           // shown if no hour was unusual
 }
 
-type oddRow struct{ Text, Why, Usual, Link string }
+type unusualHourRow struct{ Text, Why, Usual, Link string }
 
 type refusalRow struct {
 	ID, Order, Amount, Why, Found string
@@ -58,13 +58,13 @@ type refusalRow struct {
 
 var errNotCounting = bilingual.Errorf("该节点不统计交易笔数", "node: does not count payments")
 
-// countingNode counts payments by hour. It is not a part of [Node], because programs that were
-// written for an earlier release implement [Node] without it.
+// countingNode counts payments by hour. It is separate from [Node] so that existing implementations
+// of [Node] keep compiling.
 type countingNode interface {
 	CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error)
 }
 
-// startPage shows the start page of an institution. The hub has another one.
+// startPage shows a member institution's start page. The hub uses todayPage instead.
 func (c *Console) startPage(v *visit) error {
 	now := v.now()
 	var entries []*apiv1.InboxEntry
@@ -74,11 +74,11 @@ func (c *Console) startPage(v *visit) error {
 		entries, err = c.inboxEntries(ctx, false)
 		return err
 	})
-	var countErr error // older nodes do not count; the page then shows the rest
+	var countErr error // older nodes cannot count, which is not fatal
 	group.Go(func() error {
 		countErr = errNotCounting
 		if node, ok := c.node.(countingNode); ok {
-			counts, countErr = node.CountPayments(ctx, now.Add(-(usualDays+2)*24*time.Hour))
+			counts, countErr = node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
 		}
 		return nil
 	})
@@ -87,90 +87,90 @@ func (c *Console) startPage(v *visit) error {
 	}
 	c.countTasks(entries, 0)
 	tasks, notices := c.splitNotices(entries)
-	page := &startView{Day: v.dayText(now), Waiting: firstRows(c.waitingRows(v, tasks, now)), Notices: firstRows(c.waitingRows(v, notices, now)), Entries: v.allEntriesText(len(tasks))}
+	page := &startView{Day: v.formatDayAndTime(now), Waiting: firstRows(c.waitingRows(v, tasks, now)), Notices: firstRows(c.waitingRows(v, notices, now)), Entries: v.allEntriesText(len(tasks))}
 	if n := countLapsing(entries, now); n > 0 {
-		page.Count = fmt.Sprintf("(%s) ", countText(n))
+		page.Count = fmt.Sprintf("(%s) ", formatBadgeCount(n))
 	}
-	day := newPastHours(counts, now)
-	odd := day.unusualHours()
+	hours := newPastHours(counts, now)
+	unusual := hours.unusualHours()
 	var worstHour unusualHour
-	if len(odd) > 0 && !odd[0].hasTooFew {
-		worstHour = odd[0]
+	if len(unusual) > 0 && !unusual[0].hasTooFew {
+		worstHour = unusual[0]
 	}
-	stopped, at := c.startReadingStopped(now, worstHour)(startWait)
-	if at == 0 {
+	stopped, readAtMs := c.startReadingStopped(now, worstHour)(startWait)
+	if readAtMs == 0 {
 		stopped, page.Loading = &stoppedDay{isComplete: true}, true
 	}
-	page.Fault = v.faultOf(stopped.fault)
+	page.Fault = v.explainError(stopped.err)
 	if countErr != nil {
-		page.Fault = v.faultOf(countErr)
+		page.Fault = v.explainError(countErr)
 	} else {
-		page.HourNews = v.newDayNews(day, odd, stopped)
+		page.HourNews = v.newDayNews(hours, unusual, stopped)
 	}
-	if day.since != 0 {
-		page.Figures = day.figures(v.locale)
-		stoppedChart, allChart := day.charts(v.locale, odd)
+	if hours.oldestMs != 0 {
+		page.Figures = hours.figures(v.locale)
+		stoppedChart, allChart := hours.charts(v.locale, unusual)
 		page.Stopped, page.All = stoppedChart.SVG(), allChart.SVG()
 	}
-	page.Figures = append(page.Figures, v.passedFigure(entries))
-	if !page.Loading && stopped.fault == nil {
-		total := day.sum(displayedHours, 0)
-		whyMissing := v.whyAnswersAreMissing(stopped)
-		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny, whyMissing)...); isIncomplete(stopped.payments, total.Stopped()) {
-			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.Many(stopped.payments), explain.Many(total.Stopped()), whyMissing)
+	page.Figures = append(page.Figures, v.passedPaymentsStat(entries))
+	if !page.Loading && stopped.err == nil {
+		total := hours.sum(displayedHours, 0)
+		missingReason := v.missingAnswersReason(stopped)
+		if page.Figures = append(page.Figures, stopped.figures(v.locale, total.Deny, missingReason)...); isIncomplete(stopped.payments, total.Stopped()) {
+			page.Counted = fmt.Sprintf(v.either("Counted from the answers of %s of the %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.Many(stopped.payments), explain.Many(total.Stopped()), missingReason)
 		}
 	}
 	v.addStopped(page, stopped, now)
 	return v.show(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 
-// newDayNews returns the unusual hours among the last 24, each with the probable reason.
-func (v *visit) newDayNews(day *pastHours, odd []unusualHour, stopped *stoppedDay) *dayNews {
+// newDayNews describes the unusual hours of the last 24, each with its likely cause.
+func (v *visit) newDayNews(hours *pastHours, unusual []unusualHour, stopped *stoppedDay) *dayNews {
 	news := &dayNews{Text: v.either("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
-	case day.since == 0:
+	case hours.oldestMs == 0:
 		news.Text = v.either("No payments have been checked yet.", "尚无查询交易。")
-	case !day.isKnown():
-		from := time.UnixMilli(day.usualFrom())
+	case !hours.hasBaseline():
+		from := time.UnixMilli(hours.baselineReadyAt())
 		news.Text = fmt.Sprintf(v.either("From %s on, this page says whether a night was as usual. That takes a week of payments.", "自 %s起，本页将显示夜间交易是否正常，需先积累一周的交易数据。"), from.Format(v.either("Monday, 2 January,", "1 月 2 日")))
 	}
-	for _, hour := range odd[:min(len(odd), 3)] {
-		text, usual := hour.sentence(v.locale)
-		news.Odd = append(news.Odd, oddRow{text, stopped.commonReason(v.locale, hour.start), usual, v.link(hour.link())})
+	for _, hour := range unusual[:min(len(unusual), 3)] {
+		text, usual := hour.describe(v.locale)
+		news.Odd = append(news.Odd, unusualHourRow{text, stopped.commonReason(v.locale, hour.start), usual, v.link(hour.link())})
 	}
 	return news
 }
 
-// countPayees returns the number of payees in inbox entries about payments that had passed. There
-// is an entry for each listing, so one payee can have several entries.
+// countPayees counts the distinct payees in inbox entries about payments that passed before the
+// payee was listed. Each listing has its own entry, so a payee can occur several times.
 func (v *visit) countPayees(entries []*apiv1.InboxEntry) int {
-	payees, known := map[string]bool{}, map[string]string{}
-	if c := v.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node keeps no alerts
-		alerts, _, _, _ := c.alerts.read(v.Context(), c.node) // without alerts, each listing counts as a payee
+	payees, payeeByListing := map[string]bool{}, map[string]string{}
+	if c := v.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node has no alerts
+		alerts, _, _, _ := c.alerts.read(v.Context(), c.node) // on error, each listing counts as one payee
 		for _, a := range alerts {
 			if a.Token != nil {
-				known[a.Listing] = subjectText(&apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}})
+				payeeByListing[a.Listing] = encodeSubject(&apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}})
 			}
 		}
 	}
 	for _, e := range entries {
-		payees[cmp.Or(known[e.Listing], e.Listing, e.Id)] = true
+		payees[cmp.Or(payeeByListing[e.Listing], e.Listing, e.Id)] = true
 	}
 	return len(payees)
 }
 
-// passedPaymentsText returns the text for several inbox entries about payments that had passed. If
-// all entries are about one payee, it is the text of the entry with the most payments.
-func (v *visit) passedPaymentsText(list []*apiv1.InboxEntry) string {
-	if n := v.countPayees(list); n > 1 {
-		return v.withCount(entryKindOf(list[0].What).several, n)
+// passedPaymentsText summarizes several inbox entries about payments that passed before the payee
+// was listed. If all concern one payee, it describes the entry with the most payments.
+func (v *visit) passedPaymentsText(entries []*apiv1.InboxEntry) string {
+	if n := v.countPayees(entries); n > 1 {
+		return v.withCount(lookupEntryKind(entries[0].What).several, n)
 	}
-	return v.describeEntry(slices.MaxFunc(list, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
+	return v.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
 }
 
-// passedFigure returns the number of payments that had passed before their payee was listed. It
-// counts only payments in open inbox entries.
-func (v *visit) passedFigure(entries []*apiv1.InboxEntry) stat {
+// passedPaymentsStat counts the payments that passed before their payee was listed, based on the open
+// inbox entries.
+func (v *visit) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 	payments, passedEntries := 0, []*apiv1.InboxEntry{}
 	for _, entry := range entries {
 		if entry.What == "payments_passed" {
@@ -185,19 +185,19 @@ func (v *visit) passedFigure(entries []*apiv1.InboxEntry) stat {
 	return figure
 }
 
-// addStopped fills in the reasons for stopped payments, and the newest refusals.
-func (v *visit) addStopped(page *startView, s *stoppedDay, now time.Time) {
-	day := now.Add(-displayedHours * time.Hour).UnixMilli()
-	page.AllRefusals = v.link(stoppedLink(day, 0, risk.Deny))
-	for _, r := range s.reasons[:min(len(s.reasons), maxReasonRows)] {
-		reasonBar := bar{Text: v.reason(r.Reason), Number: explain.Many(r.n), Class: "main", Width: percentOf(100 * float64(r.n) / float64(s.reasons[0].n))}
+// addStopped fills in the top reasons for stopped payments and the newest refusals.
+func (v *visit) addStopped(page *startView, stopped *stoppedDay, now time.Time) {
+	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
+	page.AllRefusals = v.link(stoppedLink(sinceMs, 0, risk.Deny))
+	for _, r := range stopped.reasons[:min(len(stopped.reasons), maxReasonRows)] {
+		reasonBar := bar{Text: v.reasonText(r.Reason), Number: explain.Many(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(stopped.reasons[0].count))}
 		if r.Rule != "" {
-			reasonBar.Link = v.link(address("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(day).Format(time.RFC3339)}}))
+			reasonBar.Link = v.link(pageURL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
 		}
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
-	for _, decision := range s.newest {
-		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: v.reason(strictestReason(decision)), Found: decision.Found().GetResult(), AtMS: decision.AtMs}
+	for _, decision := range stopped.newest {
+		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Why: v.reasonText(strictestReason(decision)), Found: decision.Found().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
 			row.Order = v.either("without a number", "无订单号")
 		}
@@ -208,23 +208,23 @@ func (v *visit) addStopped(page *startView, s *stoppedDay, now time.Time) {
 	}
 }
 
-// dayText writes a day with the time.
-func (l locale) dayText(at time.Time) string {
+// formatDayAndTime formats t with its weekday, date and time.
+func (l locale) formatDayAndTime(t time.Time) string {
 	if l.chinese {
-		return at.Format("1 月 2 日 ") + [...]string{"星期日", "星期一", "星期二", "星期三", "星期四", "星期五", "星期六"}[at.Weekday()] + at.Format(" 15:04")
+		return t.Format("1 月 2 日 ") + [...]string{"星期日", "星期一", "星期二", "星期三", "星期四", "星期五", "星期六"}[t.Weekday()] + t.Format(" 15:04")
 	}
-	return at.Format("Monday, 2 January, 15:04")
+	return t.Format("Monday, 2 January, 15:04")
 }
 
-// countText writes a number in little space. Above 99, it writes 99+.
-func countText(n int) string {
+// formatBadgeCount formats n for a badge, capped at "99+".
+func formatBadgeCount(n int) string {
 	if n > 99 {
 		return "99+"
 	}
 	return strconv.Itoa(n)
 }
 
-// Every returns the number of seconds after which the page is loaded again.
+// Every returns the page's reload interval in seconds.
 func (p *startView) Every() string {
 	if p.Loading {
 		return "1"

@@ -15,45 +15,42 @@ import (
 )
 
 const (
-	// maxReadPayments is the largest number of stopped payments that the start page reads, the
-	// newest first.
+	// maxReadPayments limits how many stopped payments the start page reads. The newest are read
+	// first.
 	maxReadPayments = 2000
-	// maxComparedPayments is the largest number of stopped payments of an unusual hour that are
-	// read to find a common payee or reason.
+	// maxComparedPayments limits how many stopped payments of an unusual hour are searched for a
+	// common payee or reason.
 	maxComparedPayments = 1000
-	// stoppedMaxAge is the time after which the start page reads the stopped payments again.
+	// stoppedMaxAge is how long the stopped payments are cached.
 	stoppedMaxAge = 50 * time.Second
-	// maxRefusalRows and maxReasonRows are numbers of rows on the start page: for refused payments,
-	// and for the most frequent reasons.
+	// Row limits of the start page's tables of refused payments and of the most frequent reasons.
 	maxRefusalRows, maxReasonRows = 4, 6
 )
 
-// stoppedDay sums up the payments that were stopped in the last 24 hours: their number, amounts and
-// reasons.
+// stoppedDay summarizes the payments stopped in the last 24 hours.
 type stoppedDay struct {
 	payments         int
 	isComplete       bool  // all stopped payments were read
-	oldest           int64 // time of the oldest payment that was read
+	oldestMs         int64 // time of the oldest payment read
 	refused          int
 	amounts          map[string]int64 // refused amounts, by currency
 	reasons          []stopReason     // the most frequent first
 	newest           []*apiv1.Decision
-	good             [2]int        // confirmed as good customers: in the last 24 hours, and in the 24 hours before
-	commonPayeeKind  string        // kind of the payee, if one payee has most payments of the hour
-	mainReason       *apiv1.Reason // the reason, if one reason stopped most payments of the hour
-	commonShare      float64       // share of these payments; zero if there is no such payee or reason
-	unusualHourStart int64         // start of the unusual hour in Unix ms; 0 without one
-	fault            error         // if it is not nil, the other fields are empty
+	goodCustomers    [2]int        // stopped but confirmed good: last 24 h, previous 24 h
+	commonPayeeKind  string        // set if one payee dominates the unusual hour
+	mainReason       *apiv1.Reason // set if one reason dominates the unusual hour
+	commonShare      float64       // share of that payee or reason; 0 if neither is set
+	unusualHourStart int64         // in Unix ms; 0 if no hour was unusual
+	err              error         // if set, all other fields are empty
 }
 
-// stopReason is a reason for which payments were stopped, with their number.
+// stopReason counts the payments stopped for one reason.
 type stopReason struct {
 	*apiv1.Reason
-	n int
+	count int
 }
 
-// strictestReason returns the first reason that advises as strictly as the answer, or nil if there
-// is none.
+// strictestReason returns the first reason whose advice equals the answer's overall advice, or nil.
 func strictestReason(d *apiv1.Decision) *apiv1.Reason {
 	reasons := d.Answer.GetReasons()
 	if i := slices.IndexFunc(reasons, func(r *apiv1.Reason) bool { return r.Advice == d.Answer.GetAdvice() }); i >= 0 {
@@ -62,29 +59,27 @@ func strictestReason(d *apiv1.Decision) *apiv1.Reason {
 	return nil
 }
 
-// reasonKey identifies the reason for which a payment was stopped: a rule, or the risk type of a
-// listing.
+// reasonKey identifies a reason by its rule or, for a listing, by its risk type.
 func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sprint(r.Code)) }
 
-// startReadingStopped starts to read the stopped payments in the background. It stores an error
-// like a result, so that the next page does not read them again at once.
-func (c *Console) startReadingStopped(now time.Time, odd unusualHour) func(time.Duration) (*stoppedDay, int64) {
+// startReadingStopped starts reading the stopped payments in the background. Errors are cached like
+// results, so that the next page load does not retry immediately.
+func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(time.Duration) (*stoppedDay, int64) {
 	return c.stopped.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedDay, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		s, err := c.readStopped(ctx, now, odd)
+		s, err := c.readStopped(ctx, now, unusual)
 		if err != nil {
-			s = &stoppedDay{fault: err}
+			s = &stoppedDay{err: err}
 		}
 		return s, nil
 	})
 }
 
-// readStopped reads the payments that were stopped in the last 24 hours. If odd is not zero, it is
-// an unusual hour, and readStopped also looks for a common payee or reason of the payments in that
-// hour.
-func (c *Console) readStopped(ctx context.Context, now time.Time, odd unusualHour) (*stoppedDay, error) {
-	s := &stoppedDay{isComplete: true, amounts: map[string]int64{}, unusualHourStart: odd.start}
+// readStopped reads the payments stopped in the last 24 hours. If unusual is set, it also looks for
+// a payee or reason that dominates that hour.
+func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusualHour) (*stoppedDay, error) {
+	s := &stoppedDay{isComplete: true, amounts: map[string]int64{}, unusualHourStart: unusual.start}
 	reasons := map[string]*stopReason{}
 	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxReadPayments}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
@@ -100,33 +95,33 @@ func (c *Console) readStopped(ctx context.Context, now time.Time, odd unusualHou
 		s.reasons = append(s.reasons, *r)
 	}
 	slices.SortFunc(s.reasons, func(a, b stopReason) int {
-		return cmp.Or(cmp.Compare(b.n, a.n), cmp.Compare(reasonKey(a.Reason), reasonKey(b.Reason)))
+		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(reasonKey(a.Reason), reasonKey(b.Reason)))
 	})
 	if _, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-2 * displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Outcome: "confirmed_good", Limit: maxReadPayments}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			if now.UnixMilli()-decision.AtMs < dayMillis {
-				s.good[0]++
+				s.goodCustomers[0]++
 			} else {
-				s.good[1]++
+				s.goodCustomers[1]++
 			}
 		}
 		return nil
 	}); err != nil {
 		return nil, err
 	}
-	if odd.start != 0 {
-		err = c.findCommon(ctx, s, odd)
+	if unusual.start != 0 {
+		err = c.findDominantCause(ctx, s, unusual)
 	}
 	return s, err
 }
 
 func (s *stoppedDay) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
-	s.payments, s.oldest = s.payments+1, decision.AtMs
+	s.payments, s.oldestMs = s.payments+1, decision.AtMs
 	if r := strictestReason(decision); r != nil {
 		if reasons[reasonKey(r)] == nil {
 			reasons[reasonKey(r)] = &stopReason{Reason: r}
 		}
-		reasons[reasonKey(r)].n++
+		reasons[reasonKey(r)].count++
 	}
 	if decision.Answer.GetAdvice() != risk.Deny.String() {
 		return
@@ -140,9 +135,9 @@ func (s *stoppedDay) add(decision *apiv1.Decision, reasons map[string]*stopReaso
 	}
 }
 
-// findCommon finds out whether most payments of an hour were stopped because of one payee, or for
-// one reason.
-func (c *Console) findCommon(ctx context.Context, s *stoppedDay, hour unusualHour) error {
+// findDominantCause determines whether one payee or one reason accounts for most payments stopped in an
+// hour.
+func (c *Console) findDominantCause(ctx context.Context, s *stoppedDay, hour unusualHour) error {
 	total, payees, reasons := 0, map[string]int{}, map[string]int{}
 	kinds, reasonByKey := map[string]string{}, map[string]*apiv1.Reason{}
 	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: hour.start, ToMs: hour.start + hourMillis, Advice: risk.StepUp.String(), Limit: maxComparedPayments}, func(page *apiv1.ListDecisionsResponse) error {
@@ -165,7 +160,7 @@ func (c *Console) findCommon(ctx context.Context, s *stoppedDay, hour unusualHou
 	if err != nil {
 		return err
 	}
-	if next == "" { // the node can lack answers of payments that it has counted
+	if next == "" { // the node may have counted payments it has no record of
 		total = max(total, int(hour.payments))
 	}
 	mostFrequent := func(counts map[string]int) (key string, share float64) {
@@ -187,35 +182,32 @@ func (c *Console) findCommon(ctx context.Context, s *stoppedDay, hour unusualHou
 	return nil
 }
 
-// If a payee or reason has more than half of the payments, the start page says "most". From
-// largeMajority on, it says "nearly all".
+// Thresholds above which the start page says "most" and "nearly all".
 const majority, largeMajority = 0.5, 0.8
 
-// commonReason returns a text if most payments of an unusual hour have the same payee or the same
-// reason. Otherwise, the text is empty. It is also empty for any hour other than s.odd, because
-// only the payments of that hour were compared.
+// commonReason describes the payee or reason that dominates the hour starting at hour, or returns
+// "" if none does. Only the hour at s.unusualHourStart was analysed, so all other hours yield "".
 func (s *stoppedDay) commonReason(l locale, hour int64) string {
 	if s == nil || s.unusualHourStart != hour {
 		return ""
 	}
-	all := l.either("most", "大多")
+	quantifier := l.either("most", "大多")
 	if s.commonShare >= 1 {
-		all = l.either("all", "全部")
+		quantifier = l.either("all", "全部")
 	} else if s.commonShare >= largeMajority {
-		all = l.either("nearly all", "几乎全部")
+		quantifier = l.either("nearly all", "几乎全部")
 	}
 	switch {
 	case s.commonPayeeKind != "":
-		return fmt.Sprintf(l.either("%s of one %s", "%s属于同一%s"), all, l.subject("", s.commonPayeeKind))
+		return fmt.Sprintf(l.either("%s of one %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.commonPayeeKind))
 	case s.mainReason != nil:
-		return fmt.Sprintf(l.either("%s for one reason: %s", "%s出于同一原因：%s"), all, l.reason(s.mainReason))
+		return fmt.Sprintf(l.either("%s for one reason: %s", "%s出于同一原因：%s"), quantifier, l.reasonText(s.mainReason))
 	}
 	return ""
 }
 
-// reason explains why a payment was stopped: with the text of the rule, or with the risk type of a
-// listing.
-func (l locale) reason(r *apiv1.Reason) string {
+// reasonText explains why a payment was stopped, using the rule's text or the listing's risk type.
+func (l locale) reasonText(r *apiv1.Reason) string {
 	if r == nil {
 		return ""
 	}
@@ -225,7 +217,7 @@ func (l locale) reason(r *apiv1.Reason) string {
 	return cmp.Or(l.either(r.Text, r.TextZh), r.Text, r.Rule)
 }
 
-// sumWithoutAmounts returns the text that is shown in place of a sum if no payment has an amount.
+// sumWithoutAmounts returns the placeholder for a total when no payment has an amount.
 func sumWithoutAmounts(payments int) string {
 	if payments > 0 {
 		return "–"
@@ -233,27 +225,27 @@ func sumWithoutAmounts(payments int) string {
 	return "0"
 }
 
-// isIncomplete reports whether the node has the answers of only a part of the payments that it has
-// counted. The counts are a little newer than the answers, so a small difference means nothing.
+// isIncomplete reports whether noticeably fewer answers were read than payments were counted. The
+// counts are slightly newer than the answers, so a gap of up to 10% is ignored.
 func isIncomplete(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
-// whyAnswersAreMissing returns the reason why fewer answers were read than payments were counted.
-func (v *visit) whyAnswersAreMissing(s *stoppedDay) string {
+// missingAnswersReason explains why fewer answers were read than payments were counted.
+func (v *visit) missingAnswersReason(s *stoppedDay) string {
 	switch {
 	case !s.isComplete:
 		return v.either("this page reads only the newest answers", "本页仅读取最近的应答")
-	case v.console.practice:
+	case v.console.isPractice:
 		return v.either("the demo has made up only the number of the others", "其余交易在演示中仅虚构了笔数")
 	}
 	return v.either("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
 }
 
-// figures returns the numbers on the start page that come from single answers. Refusals is the
-// number of refused payments that the node has counted.
-func (s *stoppedDay) figures(l locale, refusals uint64, whyMissing string) []stat {
+// figures returns the start page's figures that are computed from individual answers.
+// countedRefusals is the node's own count of refused payments.
+func (s *stoppedDay) figures(l locale, countedRefusals uint64, missingReason string) []stat {
 	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refused)}
-	if isIncomplete(s.refused, refusals) {
-		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(refusals), whyMissing)
+	if isIncomplete(s.refused, countedRefusals) {
+		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(countedRefusals), missingReason)
 	}
 	refused := stat{Label: l.either("Amount refused", "拒绝金额"), Number: sumWithoutAmounts(s.refused)}
 	if sums := l.amounts(s.amounts); len(sums) > 0 {
@@ -261,16 +253,16 @@ func (s *stoppedDay) figures(l locale, refusals uint64, whyMissing string) []sta
 		notes = append(notes, sums[1:]...)
 	}
 	if !s.isComplete {
-		notes = append(notes, fmt.Sprintf(l.either("since %s", "%s 以来"), hourText(s.oldest)))
+		notes = append(notes, fmt.Sprintf(l.either("since %s", "%s 以来"), formatClock(s.oldestMs)))
 	}
 	refused.Note = strings.Join(notes, " · ")
-	goodCustomers := stat{Label: l.either("Good customers stopped", "误拦正常客户"), Number: explain.Many(s.good[0])}
-	switch change := s.good[0] - s.good[1]; {
+	goodCustomers := stat{Label: l.either("Good customers stopped", "误拦正常客户"), Number: explain.Many(s.goodCustomers[0])}
+	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
 	case change < 0:
 		goodCustomers.Note = l.withCount(phrase{"%d fewer than the day before", "较前一日少 %d 笔"}, -change)
 	case change > 0:
 		goodCustomers.Note = l.withCount(phrase{"%d more than the day before", "较前一日多 %d 笔"}, change)
-	case s.good[0] > 0:
+	case s.goodCustomers[0] > 0:
 		goodCustomers.Note = l.either("as many as the day before", "与前一日持平")
 	default:
 		goodCustomers.Note = l.either("among the payments whose outcome you have noted", "以本机构登记的交易结果为准")

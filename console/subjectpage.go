@@ -17,32 +17,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxEvents is the largest number of events in the history of a subject.
+// maxEvents limits the events in a subject's history.
 const maxEvents = 12
 
-// subjectPageView is the page about one merchant, phone or other subject.
+// subjectPageView is the page about one subject, such as a merchant or a phone number.
 type subjectPageView struct {
 	Kind   string
-	Number string // the identifier; empty if the console does not remember it
+	Number string // the raw identifier, if still in memory
 	State  verdict
 	Rows   []subjectListing
-	// ShowsLetters is set if the page shows letters in place of the names of reporters.
+	// ShowsLetters is set if reporters appear under anonymous letters instead of their names.
 	ShowsLetters bool
-	HasPast      bool // the person is an auditor, who can ask for past answers
-	HasPayments  bool // the person's institution has payments
-	// IsLoading is set while the stopped payments are still being read, so the page has to be
-	// loaded again.
+	HasPast      bool // the user is an auditor and may query past answers
+	HasPayments  bool // false for auditors, who see no payments
+	// IsLoading makes the page reload while the stopped payments are being read.
 	IsLoading     bool
 	Figures       []stat
-	Days          *chart // stopped payments of each day
+	Days          *chart // stopped payments per day
 	Payments      []subjectPayment
-	All           string // page of all stopped payments
+	All           string // URL of the list of all stopped payments
 	Sheet         string
 	Events        []subjectEvent
-	Also          []subjectNote // complaints, and other identifiers of the same cases
-	Faults        []*fault
-	ObjectionForm string // address of the form to object to the listings, or empty
-	Subject       string // the subject as it is in addresses; see subjectText
+	Also          []subjectNote // complaints, exceptions and related identifiers
+	Faults        []*errorView
+	ObjectionForm string // URL of the objection form, or empty
+	Subject       string // as returned by encodeSubject
 }
 
 type subjectListing struct {
@@ -56,7 +55,7 @@ type subjectPayment struct {
 	Money string
 }
 
-// subjectEvent is a line of the history.
+// subjectEvent is one line of the history.
 type subjectEvent struct {
 	AtMS                 int64
 	Text, Address, Class string
@@ -64,60 +63,60 @@ type subjectEvent struct {
 
 type subjectNote struct{ Name, Text, Address string }
 
-func (d *searchDesk) subjectPage(v *visit) error {
-	s, err := parseSubject(v.URL.Query().Get("subject"))
-	if err != nil || s == nil {
+func (h *searchHandlers) subjectPage(v *visit) error {
+	subject, err := parseSubject(v.URL.Query().Get("subject"))
+	if err != nil || subject == nil {
 		return errSubject
 	}
-	s.Role = ""
-	title := v.subject("", s.Kind)
+	subject.Role = ""
+	title := v.subjectLabel("", subject.Kind)
 	if article := "A "; !v.chinese {
-		if strings.Contains("aeiou", title[:1]) && s.Kind != risk.KindURL.String() {
+		if strings.Contains("aeiou", title[:1]) && subject.Kind != risk.KindURL.String() {
 			article = "An "
 		}
 		title = article + title
 	}
-	page := &subjectPageView{Kind: title, Number: d.identifiers.identifierOf(s), HasPayments: d.hasPayments(), HasPast: d.role == roleAuditor, Subject: subjectText(s)}
+	page := &subjectPageView{Kind: title, Number: h.identifiers.lookup(subject), HasPayments: h.hasPayments(), HasPast: h.role == roleAuditor, Subject: encodeSubject(subject)}
 	if page.Number != "" {
-		page.Kind = v.kindTitle(s.Kind)
+		page.Kind = v.kindTitle(subject.Kind)
 	}
-	wait := func(time.Duration) (*activity, int64) { return nil, 0 }
+	waitForActivity := func(time.Duration) (*activity, int64) { return nil, 0 }
 	if page.HasPayments {
-		wait = d.startActivity(s) // read while the listings are read
+		waitForActivity = h.startActivity(subject) // runs while the listings are fetched
 	}
-	listings, err := d.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
+	listings, err := h.node.ListingsOf(v.Context(), subject.Kind, subject.Tokens)
 	if err != nil {
 		return err
 	}
 	listings = slices.SortedFunc(slices.Values(listings), func(a, b *apiv1.Listing) int { return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs) })
-	reporterNames, err := d.namesOf(v)
+	reporterNames, err := h.loadNames(v)
 	if err != nil {
 		return err
 	}
 	for _, listing := range listings {
-		row := subjectListing{d.listingRow(v, listing, reporterNames), v.tierText(listing.Tier), hasEnded(listing)}
-		page.ShowsLetters = page.ShowsLetters || d.openings == "" && !row.Own
+		row := subjectListing{h.listingRow(v, listing, reporterNames), v.tierText(listing.Tier), hasEnded(listing)}
+		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.Own
 		page.Rows = append(page.Rows, row)
 	}
-	page.ObjectionForm = d.objectionLink(listings)
-	page.State, page.Events = v.describeListings(listings, d.node.Profile().Reporter), v.reportEvents(listings, reporterNames)
+	page.ObjectionForm = h.objectionLink(listings)
+	page.State, page.Events = v.describeListings(listings, h.node.Profile().Reporter), v.reportEvents(listings, reporterNames)
 	page.Also = v.relatedNotes(listings)
 	if page.HasPayments {
-		recorded, readAt := wait(briefWait)
+		recorded, readAt := waitForActivity(briefWait)
 		if page.IsLoading = readAt == 0; !page.IsLoading {
-			if err := d.addActivity(v, page, recorded, listings); err != nil {
+			if err := h.addActivity(v, page, recorded, listings); err != nil {
 				return err
 			}
 		}
 	}
 	slices.SortStableFunc(page.Events, func(a, b subjectEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	page.Events = page.Events[:min(len(page.Events), maxEvents)]
-	return v.show(http.StatusOK, "about.html", title, address("about", url.Values{"subject": {page.Subject}}), page)
+	return v.show(http.StatusOK, "about.html", title, pageURL("about", url.Values{"subject": {page.Subject}}), page)
 }
 
-// identifierOf returns the identifier of a subject if the person has entered it in this console,
-// and otherwise an empty string.
-func (k *knownIdentifiers) identifierOf(s *apiv1.Subject) string {
+// lookup returns a subject's raw identifier if the user has entered it in this session, and ""
+// otherwise.
+func (k *knownIdentifiers) lookup(s *apiv1.Subject) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range s.Tokens {
@@ -128,27 +127,27 @@ func (k *knownIdentifiers) identifierOf(s *apiv1.Subject) string {
 	return ""
 }
 
-// subjectInAddress returns the entries of a form for the subject in an address: its kind, and the
-// identifier if the console remembers it.
-func (c *Console) subjectInAddress(query url.Values) url.Values {
+// subjectFromURL converts the "subject" query parameter into form values: the kind and, if known,
+// the raw identifier.
+func (c *Console) subjectFromURL(query url.Values) url.Values {
 	s, err := parseSubject(query.Get("subject"))
 	if err != nil || s == nil {
 		return nil
 	}
-	return url.Values{"kind": {s.Kind}, "value": {c.identifiers.identifierOf(s)}}
+	return url.Values{"kind": {s.Kind}, "value": {c.identifiers.lookup(s)}}
 }
 
-// tierText returns the strength of a listing's evidence in words.
+// tierText describes the strength of a listing's evidence.
 func (l locale) tierText(tier uint32) string {
 	names := []string{l.translate("suspicion"), l.translate("probable"), l.translate("established by an inquiry"), l.translate("judged or confessed")}
 	return names[min(int(tier), len(names)-1)]
 }
 
-// findSecondReport returns the first listing that comes from another institution than the oldest
-// listing, or nil. It ignores listings that have ended or are suspended, and listings of victims.
-func findSecondReport(list []*apiv1.Listing) *apiv1.Listing {
+// findSecondReport returns the oldest listing that comes from a second institution, or nil. It
+// considers only listings for which isAccusing is true.
+func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
-	for _, listing := range slices.Backward(list) { // the oldest first
+	for _, listing := range slices.Backward(listings) { // oldest first
 		if !isAccusing(listing) {
 			continue
 		}
@@ -160,13 +159,13 @@ func findSecondReport(list []*apiv1.Listing) *apiv1.Listing {
 	return nil
 }
 
-func (l locale) describeListings(list []*apiv1.Listing, ownReporter string) verdict {
-	accusations := slices.DeleteFunc(slices.Clone(list), func(listing *apiv1.Listing) bool { return !isAccusing(listing) })
+func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) verdict {
+	accusations := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isAccusing(listing) })
 	if len(accusations) == 0 {
 		switch {
-		case slices.ContainsFunc(list, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
+		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
 			return verdict{Badge: l.word("suspended"), Tone: "warn", Text: l.either("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Why: l.either("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
-		case len(list) > 0:
+		case len(listings) > 0:
 			return verdict{Badge: l.either("ended", "已结束"), Text: l.either("It is not listed any more.", "目前不在名单中。"), Why: l.either("Its earlier listings have ended.", "此前的名单记录均已结束。")}
 		}
 		return verdict{Badge: l.either("not listed", "未列入"), Text: l.either("It is not listed.", "未列入名单。"), Why: l.either("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
@@ -179,60 +178,60 @@ func (l locale) describeListings(list []*apiv1.Listing, ownReporter string) verd
 		}
 	}
 	result := verdict{Badge: l.either("listed", "已列入"), Tone: "bad", Why: l.either("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
-	if result.Text = l.either("One institution has reported it: ", "一家机构已报送：") + l.typesOf(accusations); len(reporters) > 1 {
-		result.Text = fmt.Sprintf(l.either("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.typesOf(accusations)
+	if result.Text = l.either("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(accusations); len(reporters) > 1 {
+		result.Text = fmt.Sprintf(l.either("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(accusations)
 		result.Why = l.either("Yours is not among them.", "本机构未报送。")
 		if slices.Contains(reporters, ownReporter) {
 			result.Why = l.either("Yours is among them.", "其中包括本机构。")
 		}
 	}
-	result.Why += l.either(" The last listing ends on ", "最后一条名单记录将于 ") + l.day(time.UnixMilli(lastExpiry), wallclock.Now()) + l.either(".", "到期。")
+	result.Why += l.either(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.either(".", "到期。")
 	return result
 }
 
-// reportEvents returns an event for each report and for each end of a listing.
-func (l locale) reportEvents(list []*apiv1.Listing, reporterNames names) (events []subjectEvent) {
-	secondListing := findSecondReport(list)
-	for _, listing := range list {
-		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.either("Reported by %s: %s", "%s报送：%s"), reporterNames.nameOf(listing.Reporter), l.riskType(listing.Code)), Address: listingPage(listing), Class: "t-warn"}
+// reportEvents returns an event for the start and for the end of each listing.
+func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (events []subjectEvent) {
+	secondListing := findSecondReport(listings)
+	for _, listing := range listings {
+		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.either("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskType(listing.Code)), Address: listingURL(listing), Class: "t-warn"}
 		if listing == secondListing {
 			event.Text, event.Class = l.either("Second report. ", "第二份报送。")+event.Text, "t-bad"
 		}
 		events = append(events, event)
-		if at := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); hasEnded(listing) && at != 0 {
-			events = append(events, subjectEvent{AtMS: at, Text: fmt.Sprintf(l.either("The listing of %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.nameOf(listing.Reporter), l.word(listing.State)), Class: "t-good"})
+		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); hasEnded(listing) && endedMs != 0 {
+			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.either("The listing of %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.word(listing.State)), Class: "t-good"})
 		}
 	}
 	return events
 }
 
-// relatedNotes returns notes about the complaints against the listings, and about the other
-// identifiers of their cases.
-func (l locale) relatedNotes(list []*apiv1.Listing) (notes []subjectNote) {
-	for _, listing := range list {
+// relatedNotes returns notes on complaints against the listings and on identifiers reported
+// together with them.
+func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
+	for _, listing := range listings {
 		if listing.Complaint != "" {
 			notes = append(notes, subjectNote{l.translate("Complaint"), l.translate("listing %s", listing.Id), "complaints/" + listing.Complaint})
 		}
 		if otherIdentifiers := l.otherIdentifiers(listing); otherIdentifiers != "" {
-			notes = append(notes, subjectNote{l.either("Same case", "同一案件"), otherIdentifiers, listingPage(listing)})
+			notes = append(notes, subjectNote{l.either("Same case", "同一案件"), otherIdentifiers, listingURL(listing)})
 		}
 	}
 	return notes
 }
 
-// addActivity adds the stopped payments, hold requests, exceptions and alerts that the
-// institution's own nodes have recorded.
-func (d *searchDesk) addActivity(v *visit, page *subjectPageView, recorded *activity, list []*apiv1.Listing) error {
-	for _, err := range recorded.faults {
+// addActivity adds the stopped payments, hold requests, exceptions and alerts recorded by the
+// institution's own nodes.
+func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, recorded *activity, listings []*apiv1.Listing) error {
+	for _, err := range recorded.errs {
 		if err != nil {
-			page.Faults = append(page.Faults, v.faultOf(err))
+			page.Faults = append(page.Faults, v.explainError(err))
 		}
 	}
 	query := url.Values{"subject": {page.Subject}, "advice": {risk.StepUp.String()}}
 	for _, decision := range recorded.newest {
-		page.Payments = append(page.Payments, subjectPayment{decisionRowOf(decision), v.paymentAmount(decision)})
+		page.Payments = append(page.Payments, subjectPayment{newDecisionRow(decision), v.paymentAmount(decision)})
 	}
-	page.All, page.Sheet = address("decisions", query), address("decisions.csv", query)
+	page.All, page.Sheet = pageURL("decisions", query), pageURL("decisions.csv", query)
 	suffix := ""
 	if recorded.hasMore {
 		suffix = "+"
@@ -246,20 +245,20 @@ func (d *searchDesk) addActivity(v *visit, page *subjectPageView, recorded *acti
 	if recorded.frauds > 0 {
 		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(v.formatSums(recorded.fraudSums), v.either(", ", "，")), true
 	}
-	page.Days = v.stoppedDaysChart(recorded, findSecondReport(list))
+	page.Days = v.stoppedDaysChart(recorded, findSecondReport(listings))
 	for _, hold := range recorded.holds {
 		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(v.either("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), v.money(hold.Amount, hold.Currency), hold.Partner, v.format(fields.HoldStates.Text(hold.State))), Address: "holds/" + hold.Id})
 	}
 	for _, exception := range recorded.exceptions {
 		page.Also = append(page.Also, subjectNote{v.either("Exception", "例外"), v.word(exception.Advice) + v.either(": ", "：") + exception.Comment, "exceptions"})
 	}
-	return d.addPassed(v, page, list)
+	return h.addAlerts(v, page, listings)
 }
 
-// addPassed adds the alerts about payments that were checked before the subject was listed. It also
-// adds a figure with the number of payments in the newest group of alerts that were let through.
-func (d *searchDesk) addPassed(v *visit, page *subjectPageView, list []*apiv1.Listing) error {
-	groups, err := d.alertsAboutListings(v, list)
+// addAlerts adds the alerts about payments checked before the subject was listed. For the newest
+// group of alerts, it also adds a figure counting the payments that were let through.
+func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*apiv1.Listing) error {
+	groups, err := h.alertsAboutListings(v, listings)
 	if err != nil {
 		return err
 	}
@@ -268,7 +267,7 @@ func (d *searchDesk) addPassed(v *visit, page *subjectPageView, list []*apiv1.Li
 		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(v.either("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.Count), Address: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
-		letThrough := *groups[0] // stopped payments have a figure of their own
+		letThrough := *groups[0] // stopped payments are counted in another figure
 		letThrough.payments = slices.DeleteFunc(slices.Clone(letThrough.payments), func(alert *apiv1.Alert) bool {
 			adviceThen, err := risk.ParseAdvice(alert.AdviceThen)
 			return err == nil && adviceThen >= risk.StepUp
@@ -286,21 +285,20 @@ func (d *searchDesk) addPassed(v *visit, page *subjectPageView, list []*apiv1.Li
 	return nil
 }
 
-// stoppedDaysChart returns a chart of the stopped payments of each day, and marks the day of the
-// second report.
+// stoppedDaysChart charts the stopped payments per day and marks the day of the second report.
 func (l locale) stoppedDaysChart(recorded *activity, secondListing *apiv1.Listing) *chart {
 	result := &chart{Label: l.either("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
-	today := dayOf(wallclock.Now())
+	today := startOfDay(wallclock.Now())
 	for i, counts := range recorded.days {
 		day := today.AddDate(0, 0, i-shownDays+1)
-		dayColumn := column{Parts: stoppedParts(counts.verify, counts.limited, counts.refused)}
-		dayColumn.Title = fmt.Sprintf(l.either("%s: %d stopped", "%s：拦截 %d 笔"), l.day(day, today), dayColumn.sum())
+		dayColumn := column{Parts: stoppedParts(counts.stepUp, counts.limited, counts.refused)}
+		dayColumn.Title = fmt.Sprintf(l.either("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
 		if i%7 == 0 {
 			dayColumn.Below = day.Format(l.either("2 Jan", "1/2"))
 		}
-		if secondListing != nil && dayOf(time.UnixMilli(secondListing.ReportedAtMs)).Equal(day) {
+		if secondListing != nil && startOfDay(time.UnixMilli(secondListing.ReportedAtMs)).Equal(day) {
 			dayColumn.Mark = l.either("second report", "第二份报送")
-			result.Label += fmt.Sprintf(l.either("; the second report came on %s", "；第二份报送于 %s"), l.day(day, today))
+			result.Label += fmt.Sprintf(l.either("; the second report came on %s", "；第二份报送于 %s"), l.formatDay(day, today))
 		}
 		result.Columns = append(result.Columns, dayColumn)
 	}

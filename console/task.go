@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// task is work that takes longer than a page can wait, such as an import. It goes on when the
-// person leaves the page, and is cancelled when the console ends.
+// task is a background job, such as an import, that takes too long for a page to wait for. It keeps
+// running when the user leaves the page, and is cancelled when the console shuts down.
 type task struct {
-	ended chan struct{}
-	// result and err can be read after ended is closed.
+	done chan struct{}
+	// result and err are valid once done is closed.
 	result any
 	err    error
 
@@ -19,10 +19,10 @@ type task struct {
 	current progress
 }
 
-// progress is the part of a running task that its page shows; see "progress" in parts.html.
+// progress is the state of a running task, rendered by "progress" in parts.html.
 type progress struct {
-	Text        string // current step, in the language of the person who started it
-	Done, Total uint64 // Total is 0 if it is not known
+	Text        string // the current step, already translated
+	Done, Total uint64 // Total is 0 if unknown
 }
 
 func (t *task) setProgress(current progress) {
@@ -34,80 +34,77 @@ func (t *task) setProgress(current progress) {
 func (t *task) progress() *progress {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := t.current
-	return &now
+	snapshot := t.current
+	return &snapshot
 }
 
-// hasEnded reports whether the task has ended, so that its result can be read.
+// hasEnded reports whether the task has finished and its result is available.
 func (t *task) hasEnded() bool {
 	select {
-	case <-t.ended:
+	case <-t.done:
 		return true
 	default:
 		return false
 	}
 }
 
-// tasks has all tasks of a console. Ended tasks are kept, so that their pages can be loaded again.
-type tasks struct {
+// taskSet holds a console's tasks. Finished tasks are kept so that their pages can be reloaded.
+type taskSet struct {
 	context context.Context //nolint:containedctx // tasks outlive the request that begins them
 	stop    context.CancelFunc
 	running *sync.WaitGroup
 
-	mu  *sync.Mutex
-	all []*task
+	mu       *sync.Mutex
+	byNumber []*task
 }
 
-func newTasks() tasks {
+func newTaskSet() taskSet {
 	ctx, stop := context.WithCancel(context.Background())
-	return tasks{context: ctx, stop: stop, running: &sync.WaitGroup{}, mu: &sync.Mutex{}}
+	return taskSet{context: ctx, stop: stop, running: &sync.WaitGroup{}, mu: &sync.Mutex{}}
 }
 
-// start starts a task, and returns its number for [tasks.get].
-func (s *tasks) start(work func(ctx context.Context, t *task) (any, error)) (number int) {
-	t := &task{ended: make(chan struct{})}
+// start runs work in the background and returns the task's number for [tasks.get].
+func (s *taskSet) start(work func(ctx context.Context, t *task) (any, error)) (number int) {
+	t := &task{done: make(chan struct{})}
 	s.running.Go(func() {
-		defer close(t.ended)
+		defer close(t.done)
 		t.result, t.err = work(s.context, t)
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.all = append(s.all, t)
-	return len(s.all) - 1
+	s.byNumber = append(s.byNumber, t)
+	return len(s.byNumber) - 1
 }
 
-// get returns the task with a number, or nil if there is none.
-func (s *tasks) get(number int) *task {
+// get returns the task with the given number, or nil.
+func (s *taskSet) get(number int) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if number < 0 || number >= len(s.all) {
+	if number < 0 || number >= len(s.byNumber) {
 		return nil
 	}
-	return s.all[number]
+	return s.byNumber[number]
 }
 
-// When the console is told to end, it waits answerTimeout for the requests that it is answering,
-// and taskTimeout for its tasks.
+// How long shutdown waits for running requests and for running tasks.
 const (
-	answerTimeout = 300 * time.Millisecond
-	taskTimeout   = 300 * time.Millisecond
+	requestShutdownTimeout = 300 * time.Millisecond
+	taskShutdownTimeout    = 300 * time.Millisecond
 )
 
-// end cancels all tasks, and waits until they have ended, but no longer than taskTimeout. A task
-// that reads a large workbook does not notice the end so soon. Nothing is lost if the process ends
-// before such a task.
-func (s *tasks) end() {
+// shutdown cancels all tasks and waits up to taskShutdownTimeout for them to return. A task that is parsing
+// a large workbook may take longer, but nothing is lost if the process exits first.
+func (s *taskSet) shutdown() {
 	s.stop()
-	ended := make(chan struct{})
-	go func() { s.running.Wait(); close(ended) }()
+	done := make(chan struct{})
+	go func() { s.running.Wait(); close(done) }()
 	select {
-	case <-ended:
-	case <-time.After(taskTimeout):
+	case <-done:
+	case <-time.After(taskShutdownTimeout):
 	}
 }
 
-// showProgress shows the progress of a running task. The page is loaded again until the task is
-// over.
+// showProgress renders a page that shows a task's progress and reloads until the task finishes.
 func (v *visit) showProgress(title string, t *task) error {
 	return v.show(http.StatusOK, "progress.html", title, "", t.progress())
 }

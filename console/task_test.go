@@ -8,11 +8,11 @@ import (
 
 // A task that reads a large workbook does not notice that the console is told to end.
 func TestConsoleEndsInMiddleOfFile(t *testing.T) {
-	tasks, never := newTasks(), make(chan struct{})
+	tasks, never := newTaskSet(), make(chan struct{})
 	defer close(never)
 	tasks.start(func(context.Context, *task) (any, error) { <-never; return 0, nil })
 	ended := make(chan struct{})
-	go func() { tasks.end(); close(ended) }()
+	go func() { tasks.shutdown(); close(ended) }()
 	select {
 	case <-ended:
 	case <-time.After(time.Minute):

@@ -8,26 +8,25 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// shortTimes has the layouts for a day: the first for this year, and the second for other years.
-var shortTimes = map[locale][2]string{{false}: {"2 Jan", "2 Jan 2006"}, {true}: {"1 月 2 日", "2006 年 1 月 2 日"}}
+// dateLayouts holds two date layouts per language: one for the current year and one for other years.
+var dateLayouts = map[locale][2]string{{false}: {"2 Jan", "2 Jan 2006"}, {true}: {"1 月 2 日", "2006 年 1 月 2 日"}}
 
-func (l locale) day(at, now time.Time) string {
-	if at.Year() == now.Year() {
-		return at.Format(shortTimes[l][0])
+func (l locale) formatDay(t, now time.Time) string {
+	if t.Year() == now.Year() {
+		return t.Format(dateLayouts[l][0])
 	}
-	return at.Format(shortTimes[l][1])
+	return t.Format(dateLayouts[l][1])
 }
 
 func sameDay(a, b time.Time) bool {
 	return a.Year() == b.Year() && a.YearDay() == b.YearDay()
 }
 
-// relative returns a text with the distance between a time and now, such as "4 min ago" or
-// "yesterday, 17:31".
-func (l locale) relative(at, now time.Time) string {
-	switch age := now.Sub(at); {
+// relative formats t relative to now, such as "4 min ago" or "yesterday, 17:31".
+func (l locale) relative(t, now time.Time) string {
+	switch age := now.Sub(t); {
 	case age <= -60*24*time.Hour:
-		return l.day(at, now)
+		return l.formatDay(t, now)
 	case age <= -48*time.Hour:
 		return l.translate("in %d days", int(-age/(24*time.Hour)))
 	case age <= -time.Hour:
@@ -40,14 +39,13 @@ func (l locale) relative(at, now time.Time) string {
 		return l.translate("%d min ago", int(age/time.Minute))
 	case age < 24*time.Hour:
 		return l.translate("%d h ago", int(age/time.Hour))
-	case sameDay(at, now.AddDate(0, 0, -1)):
-		return l.translate("yesterday, %s", at.Format("15:04"))
+	case sameDay(t, now.AddDate(0, 0, -1)):
+		return l.translate("yesterday, %s", t.Format("15:04"))
 	}
-	return l.day(at, now)
+	return l.formatDay(t, now)
 }
 
-// deadline returns a text with the time until a deadline, and its urgency: bad, warn or an empty
-// text.
+// deadline formats the time left until a deadline. urgency is a CSS class: "bad", "warn" or empty.
 func (l locale) deadline(until, now time.Time) (text, urgency string) {
 	switch timeLeft := until.Sub(now); {
 	case timeLeft <= -24*time.Hour:
@@ -67,59 +65,60 @@ func (l locale) deadline(until, now time.Time) (text, urgency string) {
 	}
 }
 
-// dayTime returns a time of the day, with the day if it is not today.
-func (l locale) dayTime(at, now time.Time) string {
-	text := at.Format("15:04")
-	if !sameDay(at, now) {
-		text = l.day(at, now) + " " + text
+// dayTime formats the time of day, preceded by the date unless it is today.
+func (l locale) dayTime(t, now time.Time) string {
+	text := t.Format("15:04")
+	if !sameDay(t, now) {
+		text = l.formatDay(t, now) + " " + text
 	}
 	return text
 }
 
-// deadlineTime returns the time of a deadline, with the day if it is not today.
+// deadlineTime formats a deadline, such as "by 17:31".
 func (l locale) deadlineTime(until, now time.Time) string {
 	return l.translate("by %s", l.dayTime(until, now))
 }
 
-// timeElement returns a time element with the text. Its title has the exact time, which is added to
-// the text in print.
-func timeElement(at time.Time, text string) template.HTML {
-	return template.HTML(`<time datetime="` + at.Format(time.RFC3339) + `" title="` + formatTime(at.UnixMilli()) + `">` + template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
+// timeElement wraps text in an HTML time element. Its title holds the exact time, which the print
+// style sheet appends to the text.
+func timeElement(t time.Time, text string) template.HTML {
+	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + formatTime(t.UnixMilli()) + `">` + template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
 }
 
-// ago shows a time in a template relative to now, such as "4 min ago". It returns an empty text for
-// zero.
+// ago renders a time relative to now, for templates. Zero yields "".
 func (l locale) ago(millis int64) template.HTML {
 	if millis == 0 {
 		return ""
 	}
-	at := time.UnixMilli(millis)
-	return timeElement(at, l.relative(at, wallclock.Now()))
+	t := time.UnixMilli(millis)
+	return timeElement(t, l.relative(t, wallclock.Now()))
 }
 
-// agoOf shows a time of an [apiv1.Answer] like ago.
-func (l locale) agoOf(text string) template.HTML {
-	at, err := time.Parse(time.RFC3339, text)
+// agoFromRFC3339 is like ago for the RFC 3339 times of an [apiv1.Answer].
+func (l locale) agoFromRFC3339(text string) template.HTML {
+	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		return template.HTML(template.HTMLEscapeString(text)) //nolint:gosec // it is escaped
 	}
-	return l.ago(at.UnixMilli())
+	return l.ago(t.UnixMilli())
 }
 
-// due shows in a template the time until a deadline.
+// due renders the time left until a deadline, for templates.
 func (l locale) due(millis int64) template.HTML {
 	if millis == 0 {
 		return ""
 	}
-	at := time.UnixMilli(millis)
-	text, urgent := l.deadline(at, wallclock.Now())
-	return `<span class="due ` + template.HTML(urgent) + `">` + timeElement(at, text) + `</span>` //nolint:gosec // one of three words
+	t := time.UnixMilli(millis)
+	text, urgency := l.deadline(t, wallclock.Now())
+	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // one of three words
 }
 
-// short shows a time in a template without seconds, and without the day if it is today.
-func (l locale) short(millis int64) string { return l.dayTime(time.UnixMilli(millis), wallclock.Now()) }
+// shortTime is dayTime for Unix milliseconds.
+func (l locale) shortTime(millis int64) string {
+	return l.dayTime(time.UnixMilli(millis), wallclock.Now())
+}
 
-// until shows the time of a deadline in a template.
+// until is deadlineTime for Unix milliseconds. Zero yields "".
 func (l locale) until(millis int64) string {
 	if millis == 0 {
 		return ""
@@ -127,7 +126,7 @@ func (l locale) until(millis int64) string {
 	return l.deadlineTime(time.UnixMilli(millis), wallclock.Now())
 }
 
-// money writes an amount with separators, such as 18,000.00 CNY.
+// money formats an amount in minor units, such as "18,000.00 CNY".
 func (l locale) money(minor int64, currency string) string {
 	unit := currency
 	if l.chinese && currency == "CNY" {

@@ -19,25 +19,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// todayTableRows is the number of rows in each table of this page. todayWait is the time for which
-// the page waits for the ledger and for the nodes. If they are not read by then, the page says so
-// and is soon loaded again.
+// todayTableRows limits each table on the page. todayWait is how long the page waits for the ledger
+// and the nodes. If they take longer, the page shows partial data and reloads.
 const (
 	todayTableRows = 20
 	todayWait      = 150 * time.Millisecond
-	// sheetWait is the time for which the CSV file waits for the ledger. It is long, because the
-	// file must be complete.
-	sheetWait = 20 * time.Second
+	// csvWait is how long the CSV export waits for the ledger. It is generous because the file
+	// must be complete.
+	csvWait = 20 * time.Second
 )
 
-// todayView shows the events since yesterday, or since another day.
+// todayView is the hub's start page. It shows the network's events since yesterday or since a
+// chosen day.
 type todayView struct {
 	Since          int64
 	Day            string // Since as a date, for the form
-	CountedFromMS  int64  // events before this time are not counted yet; 0 if all are
-	CountedUntilMS int64  // events after this time are not counted yet; 0 if all are
+	CountedFromMS  int64  // earlier events are not counted yet; 0 if none remain
+	CountedUntilMS int64  // later events are not counted yet; 0 if none remain
 	Leaves         uint64
-	More           uint64 // number of events for which a list had no space
+	More           uint64 // events dropped because a list was full
 	Listings       []countRow
 	Created        uint64
 	Lifted         uint64
@@ -49,31 +49,31 @@ type todayView struct {
 	Refused        []eventRow
 	Undone         []eventRow // imports that were taken back
 	Timeline       []timelineEvent
-	Nodes          []string // problems of nodes
+	Nodes          []string // node problems
 	RulesOff       []string // rules that the hub has turned off
-	NodesAt        int64    // time of their status; 0 while it is not known
+	NodesAt        int64    // time of the nodes' status; 0 until it arrives
 	nodes          []nodeView
-	reading        bool // closed days or nodes are still being read
+	reading        bool // some background data is still loading
 
-	Hub              bool // the page has the buttons for the hub
+	Hub              bool // show the hub's buttons
 	Waiting, Notices []todo
 	Entries          string // text of the link to the inbox
-	Line             string // day and period, under the title
+	Line             string // subtitle with the date and period
 	Figures          []stat
 	Reporters, Types []bar
-	Problem          *fault
+	Problem          *errorView
 	Sheet            string
 }
 
 // isPartial reports whether some of the requested entries have not been counted yet.
 func (t *todayView) isPartial() bool { return t.CountedFromMS+t.CountedUntilMS != 0 }
 
-// IsReading reports whether the ledger is still being read, so that the page will soon have more.
+// IsReading reports whether the ledger is still being read.
 func (t *todayView) IsReading() bool { return t.isPartial() && t.Problem == nil }
 
-// Every returns the number of seconds after which the page is loaded again.
+// Every returns the page's reload interval in seconds.
 func (t *todayView) Every() int {
-	if t.reading || t.IsReading() { // the page will soon have more
+	if t.reading || t.IsReading() {
 		return 1
 	}
 	return 60
@@ -90,7 +90,7 @@ type eventRow struct {
 	Why       string
 }
 
-// openLog opens the ledger of the profile's node.
+// openLog opens the ledger on the profile's node.
 func (c *Console) openLog() (leafReader, error) {
 	profile := c.node.Profile()
 	config, err := profile.TLS()
@@ -100,8 +100,7 @@ func (c *Console) openLog() (leafReader, error) {
 	return audit.OpenLog(profile.HTTP, profile.LogKey, config)
 }
 
-// parseSince returns the beginning of the day that the address names. Without one, it returns the
-// beginning of yesterday.
+// parseSince returns the start of the day in the "since" parameter, which defaults to yesterday.
 func (v *visit) parseSince() (time.Time, error) {
 	now := v.now()
 	if text := v.URL.Query().Get("since"); text != "" {
@@ -117,20 +116,20 @@ func (v *visit) parseSince() (time.Time, error) {
 
 func (v *visit) now() time.Time { return wallclock.Now() }
 
-func (c *Console) readToday(v *visit, rows int, wait time.Duration) (*todayView, error) {
+func (c *Console) readToday(v *visit, maxRows int, timeout time.Duration) (*todayView, error) {
 	since, err := v.parseSince()
 	if err != nil {
 		return nil, err
 	}
-	began := time.Now()
-	c.today.startReading(c.tasks.context, c.tasks.running.Go, since.UnixMilli(), c.ledger)
-	nodes := c.startReadingNodes(0) // in parallel with the ledger
-	names, err := c.namesOf(v)
+	start := time.Now()
+	c.todayCounter.startReading(c.tasks.context, c.tasks.running.Go, since.UnixMilli(), c.newLeafReader)
+	waitForStatus := c.startReadingNodes(0) // runs in parallel with reading the ledger
+	names, err := c.loadNames(v)
 	if err != nil {
 		return nil, err
 	}
-	counts := c.today.waitForCounts(since.UnixMilli(), wait-time.Since(began))
-	page := &todayView{Since: since.UnixMilli(), Day: since.Format(time.DateOnly), Leaves: counts.leaves, More: counts.leftOut, Problem: v.faultOf(counts.err), Sheet: address("today.csv", v.URL.Query())}
+	counts := c.todayCounter.waitForCounts(since.UnixMilli(), timeout-time.Since(start))
+	page := &todayView{Since: since.UnixMilli(), Day: since.Format(time.DateOnly), Leaves: counts.leaves, More: counts.droppedEvents, Problem: v.explainError(counts.err), Sheet: pageURL("today.csv", v.URL.Query())}
 	switch {
 	case !counts.hasOldest:
 		page.CountedFromMS = cmp.Or(counts.oldest, v.now().UnixMilli())
@@ -141,19 +140,19 @@ func (c *Console) readToday(v *visit, rows int, wait time.Duration) (*todayView,
 	for _, row := range page.Listings {
 		page.Created, page.Lifted = page.Created+row.Created, page.Lifted+row.Lifted
 	}
-	page.Moves, page.Rules, page.Refused = v.eventRows(counts.moves, names), v.eventRows(counts.rules, names), v.eventRows(counts.refused, names)
+	page.Moves, page.Rules, page.Refused = v.eventRows(counts.stageChanges, names), v.eventRows(counts.rules, names), v.eventRows(counts.refused, names)
 	page.Products, page.Undone = v.eventRows(counts.products, names), v.eventRows(counts.undone, names)
-	page.Decided = v.eventRows(counts.decided, names)
+	page.Decided = v.eventRows(counts.decisions, names)
 	page.Refusals, page.Timeline = len(page.Refused), page.timeline()
 	page.Reporters, page.Types = v.reportBars(page.Listings)
-	page.Listings = page.Listings[:min(rows, len(page.Listings))]
+	page.Listings = page.Listings[:min(maxRows, len(page.Listings))]
 	for _, list := range []*[]eventRow{&page.Moves, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.Decided} {
-		*list = (*list)[:min(rows, len(*list))]
+		*list = (*list)[:min(maxRows, len(*list))]
 	}
-	status, at := nodes(todayWait - time.Since(began))
-	page.NodesAt = at
+	status, statusAtMs := waitForStatus(todayWait - time.Since(start))
+	page.NodesAt = statusAtMs
 	page.nodes = newNodeViews(status.GetRows(), v.now())
-	c.silences.addTo(page.nodes)
+	c.outages.annotate(page.nodes)
 	page.RulesOff = v.describeRulesOff(page.nodes)
 	for _, n := range page.nodes {
 		page.Nodes = append(page.Nodes, v.nodeNotices(&n)...)
@@ -164,12 +163,12 @@ func (c *Console) readToday(v *visit, rows int, wait time.Duration) (*todayView,
 	return page, nil
 }
 
-// maxLag is the largest number of leaves that a node can lack before the page mentions it.
+// maxLag is how many ledger entries a node may be behind before the page mentions it.
 const maxLag = 64
 
-func (l locale) listingRows(counts map[listingKey]*listingCount, names names) (rows []countRow) {
+func (l locale) listingRows(counts map[listingKey]*listingCount, names nameMap) (rows []countRow) {
 	for key, count := range counts {
-		row := countRow{Name: names.nameOf(key.reporter.String()), Reporter: key.reporter.String(), Type: l.riskType(uint32(key.code)), listingCount: *count}
+		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), Type: l.riskType(uint32(key.code)), listingCount: *count}
 		if key.code != 0 {
 			row.Code = strconv.Itoa(int(key.code))
 		}
@@ -183,9 +182,9 @@ func (l locale) listingRows(counts map[listingKey]*listingCount, names names) (r
 	return rows
 }
 
-func (l locale) eventRows(events []ledgerEvent, names names) (rows []eventRow) {
+func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow) {
 	for _, e := range events {
-		row := eventRow{At: e.at, Who: names.nameOf(e.author.String()), Text: l.eventText(e.params, names)}
+		row := eventRow{At: e.atMs, Who: names.displayName(e.author.String()), Text: l.eventText(e.params, names)}
 		if e.refusal != risk.Accepted {
 			row.Text, row.Why = l.format(explain.Kind(e.params.Kind())), l.refusal(e.refusal.String())
 		}
@@ -194,17 +193,17 @@ func (l locale) eventRows(events []ledgerEvent, names names) (rows []eventRow) {
 	return rows
 }
 
-// eventText describes what a command has done.
-func (l locale) eventText(params risk.Params, names names) string {
+// eventText describes what a command did.
+func (l locale) eventText(params risk.Params, names nameMap) string {
 	switch p := params.(type) {
 	case *risk.Apply:
-		return l.translate("%s has applied.", names.nameOf(p.Reporter.String()))
+		return l.translate("%s has applied.", names.displayName(p.Reporter.String()))
 	case *risk.Admit:
-		return l.translate("%s was taken in.", names.nameOf(p.Reporter.String()))
+		return l.translate("%s was taken in.", names.displayName(p.Reporter.String()))
 	case *risk.Advance:
-		return l.translate("%s has reached the stage: %s.", names.nameOf(p.Reporter.String()), l.stageTitle(p.To))
+		return l.translate("%s has reached the stage: %s.", names.displayName(p.Reporter.String()), l.stageTitle(p.To))
 	case *risk.SetPurposes:
-		return l.translate("%s may use the data for: %s.", names.nameOf(p.Reporter.String()), l.purposesText(p.To))
+		return l.translate("%s may use the data for: %s.", names.displayName(p.Reporter.String()), l.purposesText(p.To))
 	case *risk.AnswerComplaints:
 		return l.decisionsText(p)
 	case *risk.ActivateRules:
@@ -229,7 +228,7 @@ func (l locale) eventText(params risk.Params, names names) string {
 		}
 		return l.translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
-		return fmt.Sprintf(l.either("An import of %s was taken back.", "%s的一次导入已撤回。"), l.spaceBeforeChinese(names.nameOf(p.Reporter.String())))
+		return fmt.Sprintf(l.either("An import of %s was taken back.", "%s的一次导入已撤回。"), l.spaceBeforeChinese(names.displayName(p.Reporter.String())))
 	case *risk.Permits:
 		var texts []string
 		for i := range p.Changes {
@@ -246,8 +245,8 @@ func (l locale) eventText(params risk.Params, names names) string {
 	return l.translate("A rule set was published.")
 }
 
-// todayPage shows the hub's start page. It redirects other roles to their own start page, unless
-// the address has parameters, such as a day.
+// todayPage shows the hub's start page. Other roles are redirected to their own start page, unless
+// the URL has a query.
 func (c *Console) todayPage(v *visit) error {
 	role := c.node.Profile().Role()
 	isHub := role == roleHub || role == "" // a profile without a certificate has no role
@@ -257,17 +256,17 @@ func (c *Console) todayPage(v *visit) error {
 	now := v.now()
 	var entries []*apiv1.InboxEntry
 	var tasks hubTasks
-	yesterdayFigures, lastDayEntries := c.startReadingYesterday(now), c.startReadingLastDay() // these and the group run in parallel with the ledger
+	waitForYesterday, waitForLastDay := c.startReadingYesterday(now), c.startReadingLastDay() // these run in parallel with reading the ledger
 	group, ctx := errgroup.WithContext(v.Context())
 	group.Go(func() (err error) {
-		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // others have no such inbox
+		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // only the hub's inbox matters here
 			return nil
 		}
 		c.addMissedDeadlines(ctx, entries)
 		return err
 	})
 	group.Go(func() error {
-		c.readToSign(v, &tasks)
+		c.addPendingDrafts(v, &tasks)
 		return nil
 	})
 	page, err := c.readToday(v, todayTableRows, todayWait)
@@ -285,38 +284,37 @@ func (c *Console) todayPage(v *visit) error {
 	if role == roleHub {
 		c.countTasks(entries, tasks.count())
 	}
-	page.Line = v.dayText(now) + " · " + fmt.Sprintf(v.either("Since %s", "自 %s起"), v.day(time.UnixMilli(page.Since), now))
-	yesterday, _ := yesterdayFigures(0)
+	page.Line = v.formatDayAndTime(now) + " · " + fmt.Sprintf(v.either("Since %s", "自 %s起"), v.formatDay(time.UnixMilli(page.Since), now))
+	yesterday, _ := waitForYesterday(0)
 	page.Figures = v.hubFigures(page, yesterday)
-	lastDay, _ := lastDayEntries(0)
+	lastDay, _ := waitForLastDay(0)
 	v.news = v.hubNews(page, yesterday, lastDay)
-	return v.show(http.StatusOK, "today.html", "Today", address("today", v.URL.Query()), page)
+	return v.show(http.StatusOK, "today.html", "Today", pageURL("today", v.URL.Query()), page)
 }
 
-func (c *Console) todaySheet(v *visit) error {
-	page, err := c.readToday(v, sheetRows, sheetWait)
+func (c *Console) todayCSV(v *visit) error {
+	page, err := c.readToday(v, maxCSVRows, csvWait)
 	if err != nil {
 		return err
 	}
 	if page.isPartial() {
 		return errors.New(v.translate("today: the ledger is still being read, so the file would be incomplete; try again in a moment"))
 	}
-	sheet := [][]string{{v.translate("What"), v.translate("Time"), v.translate("Institution"), v.translate("What has happened"), v.translate("Risk type"), v.translate("New listings"), v.translate("Lifted"), v.translate("Refused")}}
+	table := [][]string{{v.translate("What"), v.translate("Time"), v.translate("Institution"), v.translate("What has happened"), v.translate("Risk type"), v.translate("New listings"), v.translate("Lifted"), v.translate("Refused")}}
 	for _, r := range page.Listings {
-		number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-		sheet = append(sheet, []string{v.translate("Listings"), "", r.Name, "", r.Code + " " + r.Type, number(r.Created), number(r.Lifted), number(r.Refused)})
+		formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
+		table = append(table, []string{v.translate("Listings"), "", r.Name, "", r.Code + " " + r.Type, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
 	}
 	for _, part := range []struct {
-		what string
-		rows []eventRow
+		title string
+		rows  []eventRow
 	}{{v.translate("Institutions"), page.Moves}, {v.translate("Rules"), page.Rules}, {v.translate("Products"), page.Products}, {v.translate("Complaints"), page.Decided}, {v.translate("Refused commands"), page.Refused}, {v.either("Imports taken back", "撤回的导入"), page.Undone}} {
 		for _, r := range part.rows {
-			sheet = append(sheet, []string{part.what, time.UnixMilli(r.At).Format(time.RFC3339), r.Who, r.Text, "", "", "", r.Why})
+			table = append(table, []string{part.title, time.UnixMilli(r.At).Format(time.RFC3339), r.Who, r.Text, "", "", "", r.Why})
 		}
 	}
-	return v.sendSheet("today", sheet)
+	return v.sendCSV("today", table)
 }
 
-// health remembers the last status of all nodes. If a node is down, reading the status can take
-// longer than a page can wait.
-type health = backgroundValue[*apiv1.StatusResponse]
+// nodeStatusCache caches the status of all nodes. Fetching it can be slow when a node is down.
+type nodeStatusCache = backgroundValue[*apiv1.StatusResponse]

@@ -146,13 +146,13 @@ func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 
 // UseLeaves makes the page of today read a ledger in memory.
 func (c *Console) UseLeaves(leaves ...[]byte) {
-	c.ledger = func() (leafReader, error) { return &memoryLedger{leaves: leaves}, nil }
+	c.newLeafReader = func() (leafReader, error) { return &memoryLedger{leaves: leaves}, nil }
 }
 
 // BlockLedger makes the console wait for the ledger until the returned function is called.
 func (c *Console) BlockLedger() (release func()) {
 	held := make(chan struct{})
-	c.ledger = func() (leafReader, error) {
+	c.newLeafReader = func() (leafReader, error) {
 		<-held
 		return &memoryLedger{}, nil
 	}

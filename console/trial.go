@@ -18,18 +18,18 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// trialSeconds is the time that nodes may spend on a trial, or on counting hits for the hub, in
-// seconds. Both run as tasks, so no page waits for them.
-const trialSeconds = 300
+// trialTimeoutSeconds limits how long nodes spend on a trial or on counting rule hits for the hub. Both
+// run as background tasks, so the limit can be generous.
+const trialTimeoutSeconds = 300
 
-// trialView is the page with the result of a trial: the payments that a rule set would have stopped
-// or let through.
+// trialView shows the result of a trial, which replays past payments against a rule set to see
+// which would be stopped or let through.
 type trialView struct {
 	Number   string
-	Time     string   // period of the payments
-	Back     string   // the page on which the set is signed; empty if the trial began elsewhere
-	Changed  bool     // the figures come from members, which change them a little
-	Lines    []string // the figures
+	Time     string   // the period covered
+	Back     string   // URL of the page for signing the set, or empty
+	Changed  bool     // members have perturbed the figures for privacy
+	Lines    []string // summary sentences
 	Gaps     []string
 	Few      string
 	Charts   *trialCharts
@@ -38,8 +38,7 @@ type trialView struct {
 	Source   string
 }
 
-// A tally is a number of payments that have something in common, such as the rule. tallyRow has the
-// numbers of such payments, by how they ended.
+// tallyRow counts a group of payments, such as those matching one rule, broken down by outcome.
 type tallyRow struct {
 	What, Name                                                   string
 	Payments, Fraud, ChargedBack, Good, Approved, Declined, Also string
@@ -51,12 +50,12 @@ type exampleRow struct {
 	AtMS                                            int64
 }
 
-// trialResult is the result of a trial, with the text of the rule set.
+// trialResult is a trial's result together with its inputs.
 type trialResult struct {
 	*apiv1.TrialResult
-	source []byte
-	days   int
-	back   string // the page on which the set is signed; empty if the trial began elsewhere
+	source  []byte
+	days    int
+	signURL string // URL of the page for signing the set, or empty
 }
 
 // tryRules starts a trial of a published rule set.
@@ -68,7 +67,7 @@ func (c *Console) tryRules(v *visit) error {
 	if err != nil {
 		return err
 	}
-	version, err := v.versionOf("version", v.PostForm.Get("version"), sets)
+	version, err := v.parseVersion("version", v.PostForm.Get("version"), sets)
 	if err != nil {
 		return err
 	}
@@ -76,44 +75,44 @@ func (c *Console) tryRules(v *visit) error {
 	if err != nil {
 		return err
 	}
-	draftAddress := ""
+	signURL := ""
 	if draft := v.PostForm.Get("draft"); draft != "" {
 		id, err := risk.ParseHash(draft)
 		if err != nil {
 			return errNoPage
 		}
-		draftAddress = "drafts/" + id.String()
+		signURL = "drafts/" + id.String()
 	} else if version != sets.Active && c.node.Profile().Role() == roleHub {
-		draftAddress = fmt.Sprintf("rules/change?do=activate&version=%d", version)
+		signURL = fmt.Sprintf("rules/change?do=activate&version=%d", version)
 	}
-	return c.startTrial(v, source, draftAddress)
+	return c.startTrial(v, source, signURL)
 }
 
-// startTrial starts a trial, and redirects to its page. The task keeps the result, so loading the
-// page again starts no other trial. This matters to the hub, because each member's node answers it
-// only a limited number of times a day.
-func (c *Console) startTrial(v *visit, source []byte, back string) error {
+// startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
+// page does not repeat the trial. This matters because members limit how often the hub may query
+// them per day.
+func (c *Console) startTrial(v *visit, source []byte, signURL string) error {
 	days, err := strconv.Atoi(cmp.Or(v.PostForm.Get("days"), trialDays[0]))
 	if err != nil || !slices.Contains(trialDays, strconv.Itoa(days)) {
 		return errors.New(v.translate("days: choose one of %s", strings.Join(trialDays, ", ")))
 	}
-	in := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialSeconds, Examples: pageRows}
-	l := v.locale
+	request := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialTimeoutSeconds, Examples: rowsPerPage}
+	lang := v.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		t.setProgress(progress{Text: l.translate("The past payments are being read.")})
-		result, err := c.node.AskTrial(ctx, in)
+		t.setProgress(progress{Text: lang.translate("The past payments are being read.")})
+		result, err := c.node.AskTrial(ctx, request)
 		if err != nil {
 			return nil, err
 		}
-		c.rememberTrial(source, l.summaryOf(explain.Trial(result)))
-		return &trialResult{result, source, days, back}, nil
+		c.rememberTrial(source, lang.formatOneLine(explain.Trial(result)))
+		return &trialResult{result, source, days, signURL}, nil
 	})
 	return v.redirect("rules/trials/" + strconv.Itoa(number))
 }
 
 func (v *visit) newTrialView(r *trialResult) *trialView {
 	view := &trialView{Number: v.PathValue("number"), Source: string(r.source), Gaps: v.formatAll(explain.Gaps(r.Reach)),
-		Lines: []string{v.format(explain.Reach(r.Reach))}, Back: r.back, Time: v.either("Payments of the last 24 hours", "近 24 小时的交易")}
+		Lines: []string{v.format(explain.Reach(r.Reach))}, Back: r.signURL, Time: v.either("Payments of the last 24 hours", "近 24 小时的交易")}
 	if r.days > 1 {
 		view.Time = v.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
 	}
@@ -138,9 +137,9 @@ func (v *visit) newTrialView(r *trialResult) *trialView {
 	return view
 }
 
-// changeRows returns the payments of a change by rule, advice, channel and amount. Like tallyBars, it
-// leaves out tallies without a known number of payments.
-func (l locale) changeRows(what string, change *apiv1.Change) (rows []tallyRow) {
+// changeRows breaks down the affected payments by rule, advice, channel and amount. It omits groups
+// whose count is zero or unknown.
+func (l locale) changeRows(effect string, change *apiv1.Change) (rows []tallyRow) {
 	for _, group := range []struct {
 		name string
 		list []*apiv1.Tally
@@ -148,7 +147,7 @@ func (l locale) changeRows(what string, change *apiv1.Change) (rows []tallyRow) 
 		var groupRows []tallyRow
 		for _, t := range group.list {
 			if t.GetAll().GetPayments() > 0 {
-				groupRows = append(groupRows, l.newTallyRow(what, group.name+" "+l.word(t.Name), t))
+				groupRows = append(groupRows, l.newTallyRow(effect, group.name+" "+l.word(t.Name), t))
 			}
 		}
 		slices.SortStableFunc(groupRows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
@@ -157,55 +156,55 @@ func (l locale) changeRows(what string, change *apiv1.Change) (rows []tallyRow) 
 	return rows
 }
 
-func (l locale) newTallyRow(what, name string, t *apiv1.Tally) tallyRow {
+func (l locale) newTallyRow(effect, name string, t *apiv1.Tally) tallyRow {
 	count := func(c *apiv1.Count) string { return l.format(explain.Payments(c)) }
-	return tallyRow{What: what, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
+	return tallyRow{What: effect, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
 		Good: count(t.GetConfirmedGood()), Approved: count(t.GetApproved()), Declined: count(t.GetDeclined()), count: t.GetAll().GetPayments()}
 }
 
 func (c *Console) trialPage(v *visit) error {
-	result, err := resultOf[*trialResult](c, v, "number", "Past payments")
+	result, err := taskResult[*trialResult](c, v, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
 	return v.show(http.StatusOK, "trial.html", "Past payments", "", v.newTrialView(result))
 }
 
-func (c *Console) trialSheet(v *visit) error {
-	result, err := resultOf[*trialResult](c, v, "number", "Past payments")
+func (c *Console) trialCSV(v *visit) error {
+	result, err := taskResult[*trialResult](c, v, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.sendSheet("trial", v.tallySheet(v.newTrialView(result).Tallies))
+	return v.sendCSV("trial", v.tallyTable(v.newTrialView(result).Tallies))
 }
 
-func (l locale) tallySheet(rows []tallyRow) [][]string {
-	sheet := [][]string{{l.translate("What changes"), l.translate("Which payments"), l.translate("Payments"), l.translate("Confirmed fraud"), l.translate("Charged back"), l.translate("Confirmed good"), l.translate("Approved"), l.translate("Declined"), l.translate("Advised")}}
+func (l locale) tallyTable(rows []tallyRow) [][]string {
+	table := [][]string{{l.translate("What changes"), l.translate("Which payments"), l.translate("Payments"), l.translate("Confirmed fraud"), l.translate("Charged back"), l.translate("Confirmed good"), l.translate("Approved"), l.translate("Declined"), l.translate("Advised")}}
 	for _, r := range rows {
-		sheet = append(sheet, []string{r.What, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.Also})
+		table = append(table, []string{r.What, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.Also})
 	}
-	return sheet
+	return table
 }
 
-// hitsView shows how many payments of the members matched each rule.
+// hitsView shows how many of the members' payments matched each rule.
 type hitsView struct {
 	Number       string
 	Reach        string
 	Gaps         []string
 	Few          string
-	LacksMembers bool // some members or nodes have not answered
+	LacksMembers bool // some members or nodes did not answer
 	Rows         []tallyRow
-	// Refusals describes how payments ended that members have refused, for each reason.
+	// Refusals summarizes the outcomes of payments that members refused, by reason.
 	Refusals []string
 }
 
 // askHits asks the members how many of their payments matched each rule.
 func (c *Console) askHits(v *visit) error {
-	in := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsSpan).UnixMilli(), Seconds: trialSeconds}
+	request := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: trialTimeoutSeconds}
 	text := v.translate("The nodes of the members are counting their payments.")
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Text: text})
-		result, err := c.node.AskHits(ctx, in)
+		result, err := c.node.AskHits(ctx, request)
 		return result, err
 	})
 	return v.redirect("rules/hits/" + strconv.Itoa(number))
@@ -214,22 +213,23 @@ func (c *Console) askHits(v *visit) error {
 func (v *visit) newHitsView(r *apiv1.HitsResult) *hitsView {
 	view := &hitsView{Number: v.PathValue("number"), Reach: v.format(explain.Reach(r.Reach)), Gaps: v.formatAll(explain.Gaps(r.Reach))}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
-	few := uint32(0)
+	fewCount := uint32(0)
 	for _, rule := range r.Rules {
-		// Members report zero as "few", so "few" does not show that a rule has run in the other mode.
+		// Members report a count of zero as "few", so only a real count proves that a rule also ran
+		// in the other mode.
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := v.newTallyRow(v.translate("in force"), rule.Rule, rule.Live)
 			row.Also = v.adviceCounts(rule.ByAdvice)
-			view.Rows, few = append(view.Rows, row), few+rule.Live.GetAll().GetFew()
+			view.Rows, fewCount = append(view.Rows, row), fewCount+rule.Live.GetAll().GetFew()
 		}
 		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
 			row := v.newTallyRow(v.translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
-			view.Rows, few = append(view.Rows, row), few+rule.Shadow.GetAll().GetFew()
+			view.Rows, fewCount = append(view.Rows, row), fewCount+rule.Shadow.GetAll().GetFew()
 		}
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
-	if few > 0 {
+	if fewCount > 0 {
 		view.Few = v.format(explain.FewMeans)
 	}
 	view.Refusals = v.networkRefusals()
@@ -247,17 +247,17 @@ func (l locale) adviceCounts(tallies []*apiv1.Tally) string {
 }
 
 func (c *Console) hitsPage(v *visit) error {
-	result, err := resultOf[*apiv1.HitsResult](c, v, "number", "Hits at the members")
+	result, err := taskResult[*apiv1.HitsResult](c, v, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
 	return v.show(http.StatusOK, "hits.html", "Hits at the members", "", v.newHitsView(result))
 }
 
-func (c *Console) hitsSheet(v *visit) error {
-	result, err := resultOf[*apiv1.HitsResult](c, v, "number", "Hits at the members")
+func (c *Console) hitsCSV(v *visit) error {
+	result, err := taskResult[*apiv1.HitsResult](c, v, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
-	return v.sendSheet("hits", v.tallySheet(v.newHitsView(result).Rows))
+	return v.sendCSV("hits", v.tallyTable(v.newHitsView(result).Rows))
 }

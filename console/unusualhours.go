@@ -15,177 +15,174 @@ import (
 )
 
 const (
-	// displayedHours is the number of hours on the start page. The last hour has not ended yet.
+	// displayedHours is the number of hours on the start page, including the current one.
 	displayedHours = 24
-	// usualDays is the number of earlier days with which an hour is compared. An hour never counts
-	// as unusual before the node has counted payments for so many days.
-	usualDays = 7
-	// minExcess is how many more payments than usual must be stopped in an hour, so that the hour
-	// counts as unusual.
+	// baselineDays is the number of previous days that form the baseline. No hour is flagged until the
+	// node has that much history.
+	baselineDays = 7
+	// minExcess is how many stopped payments above the baseline it takes to flag an hour.
 	minExcess = 20
-	// minUsualPayments is the number of payments that an hour must usually have, so that too few
-	// payments make it unusual.
+	// minUsualPayments is the smallest baseline at which a drop in payments can flag an hour.
 	minUsualPayments = 100
 )
 
 const hourMillis, dayMillis = int64(time.Hour / time.Millisecond), int64(24 * time.Hour / time.Millisecond)
 
-// pastHours has the payments of the last 24 hours, and of the days before.
+// pastHours holds hourly payment counts for the displayed hours and the baseline days.
 type pastHours struct {
-	begin int64 // start of the first shown hour
-	since int64 // when the oldest known hour began; zero if there is none
-	hours map[int64]*apiv1.PaymentHour
+	startMs  int64 // start of the first displayed hour
+	oldestMs int64 // start of the oldest known hour; 0 if there is none
+	hours    map[int64]*apiv1.PaymentHour
 }
 
 func newPastHours(counts *apiv1.CountPaymentsResponse, now time.Time) *pastHours {
-	at := now.UnixMilli()
-	d := &pastHours{begin: at - at%hourMillis - (displayedHours-1)*hourMillis, since: counts.GetSinceMs(), hours: map[int64]*apiv1.PaymentHour{}}
+	nowMs := now.UnixMilli()
+	p := &pastHours{startMs: nowMs - nowMs%hourMillis - (displayedHours-1)*hourMillis, oldestMs: counts.GetSinceMs(), hours: map[int64]*apiv1.PaymentHour{}}
 	for _, h := range counts.GetHours() {
-		d.hours[h.AtMs] = h
+		p.hours[h.AtMs] = h
 	}
-	return d
+	return p
 }
 
-// usualFrom returns the time from which hours can be compared with usualDays earlier days. It
-// returns zero if there are no payments.
-func (d *pastHours) usualFrom() int64 {
-	if d.since == 0 {
+// baselineReadyAt returns the time at which a full baseline becomes available, or zero if there are no
+// payments.
+func (p *pastHours) baselineReadyAt() int64 {
+	if p.oldestMs == 0 {
 		return 0
 	}
-	return d.since + usualDays*dayMillis
+	return p.oldestMs + baselineDays*dayMillis
 }
 
-func (d *pastHours) isKnown() bool {
-	return d.since != 0 && d.usualFrom() <= d.begin+displayedHours*hourMillis
+func (p *pastHours) hasBaseline() bool {
+	return p.oldestMs != 0 && p.baselineReadyAt() <= p.startMs+displayedHours*hourMillis
 }
 
-// sum adds up the payments of the first hours that the page shows. If daysEarlier is not 0, it adds
-// up the same hours so many days earlier.
-func (d *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
+// sum totals the first hours of the displayed period, shifted back by daysEarlier days.
+func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
 	for i := range hours {
-		h := d.hours[d.begin+int64(i)*hourMillis-int64(daysEarlier)*dayMillis]
+		h := p.hours[p.startMs+int64(i)*hourMillis-int64(daysEarlier)*dayMillis]
 		sum.Allow, sum.Observe, sum.StepUp, sum.Limit = sum.Allow+h.GetAllow(), sum.Observe+h.GetObserve(), sum.StepUp+h.GetStepUp(), sum.Limit+h.GetLimit()
 		sum.DelaySettlement, sum.HoldFunds, sum.Deny = sum.DelaySettlement+h.GetDelaySettlement(), sum.HoldFunds+h.GetHoldFunds(), sum.Deny+h.GetDeny()
 	}
 	return sum
 }
 
-// unusualHour is an hour that was not as usual.
+// unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
 	start         int64
-	hasTooFew     bool   // too few payments came; otherwise too many were stopped
-	payments      uint64 // number of payments that came or were stopped
-	usualPayments uint64 // least that came, or most that were stopped, on earlier days
+	hasTooFew     bool   // too few payments arrived, rather than too many stopped
+	payments      uint64 // arrived if hasTooFew, otherwise stopped
+	usualPayments uint64 // the baseline: fewest arrived, or most stopped
 }
 
-// unusualHours returns the unusual hours, the worst first. It compares an hour with the seven days
-// before. An hour is unusual if more than twice as many payments were stopped as in any hour that
-// began at most one hour before or after the same time of those days. It is also unusual if less
-// than half as many payments came as at the same time on each of those days.
-func (d *pastHours) unusualHours() (list []unusualHour) {
-	if !d.isKnown() {
+// unusualHours returns the unusual hours, worst first. Each hour is compared with the same time on
+// the previous baselineDays days, and is unusual in two cases:
+//
+// - It has over twice as many stopped payments as any hour within ±1 hour on those days.
+// - It has under half as many payments as the same hour on every one of those days.
+func (p *pastHours) unusualHours() (unusual []unusualHour) {
+	if !p.hasBaseline() {
 		return nil
 	}
 	for i := range int64(displayedHours) {
-		at := d.begin + i*hourMillis
+		startMs := p.startMs + i*hourMillis
 		mostStopped, fewestPayments := uint64(0), ^uint64(0)
-		for day := range int64(usualDays) {
-			earlierHour := at - (day+1)*dayMillis
-			fewestPayments = min(fewestPayments, d.hours[earlierHour].Payments())
+		for day := range int64(baselineDays) {
+			earlierHour := startMs - (day+1)*dayMillis
+			fewestPayments = min(fewestPayments, p.hours[earlierHour].Payments())
 			for nearHour := earlierHour - hourMillis; nearHour <= earlierHour+hourMillis; nearHour += hourMillis {
-				mostStopped = max(mostStopped, d.hours[nearHour].Stopped())
+				mostStopped = max(mostStopped, p.hours[nearHour].Stopped())
 			}
 		}
-		h := d.hours[at]
+		h := p.hours[startMs]
 		if n := h.Stopped(); n > 2*mostStopped && n >= mostStopped+minExcess {
-			list = append(list, unusualHour{start: at, payments: n, usualPayments: mostStopped})
+			unusual = append(unusual, unusualHour{start: startMs, payments: n, usualPayments: mostStopped})
 		} else if n := h.Payments(); i < displayedHours-1 && fewestPayments >= minUsualPayments && 2*n < fewestPayments {
-			list = append(list, unusualHour{start: at, hasTooFew: true, payments: n, usualPayments: fewestPayments})
+			unusual = append(unusual, unusualHour{start: startMs, hasTooFew: true, payments: n, usualPayments: fewestPayments})
 		}
 	}
-	slices.SortStableFunc(list, func(a, b unusualHour) int { return int(b.weight()) - int(a.weight()) })
-	return list
+	slices.SortStableFunc(unusual, func(a, b unusualHour) int { return int(b.deviation()) - int(a.deviation()) })
+	return unusual
 }
 
-// weight returns how far the hour is from the usual number, in payments.
-func (o *unusualHour) weight() uint64 {
-	if o.hasTooFew {
-		return o.usualPayments - o.payments
+// deviation returns the distance from the baseline, in payments.
+func (u *unusualHour) deviation() uint64 {
+	if u.hasTooFew {
+		return u.usualPayments - u.payments
 	}
-	return o.payments - o.usualPayments
+	return u.payments - u.usualPayments
 }
 
-// hourText is a time of the day, such as 02:00.
-func hourText(at int64) string { return time.UnixMilli(at).Format("15:04") }
+// formatClock formats Unix milliseconds as a time of day, such as "02:00".
+func formatClock(startMs int64) string { return time.UnixMilli(startMs).Format("15:04") }
 
-// sentence returns one text with the unusual number of payments in the hour, and one with the usual
-// number.
-func (o *unusualHour) sentence(l locale) (odd, normal string) {
-	at, n, usual := hourText(o.start), explain.Many(o.payments), explain.Many(o.usualPayments)
-	if o.hasTooFew {
-		return fmt.Sprintf(l.either("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), at, n), fmt.Sprintf(l.either("usually at least %s", "平时至少 %s 笔"), usual)
+// describe returns one text with the hour's count and one with the baseline.
+func (u *unusualHour) describe(l locale) (actual, baseline string) {
+	clock, n, usual := formatClock(u.start), explain.Many(u.payments), explain.Many(u.usualPayments)
+	if u.hasTooFew {
+		return fmt.Sprintf(l.either("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), clock, n), fmt.Sprintf(l.either("usually at least %s", "平时至少 %s 笔"), usual)
 	}
-	return fmt.Sprintf(l.either("%s was not as usual: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), at, n), fmt.Sprintf(l.either("usually at most %s", "平时至多 %s 笔"), usual)
+	return fmt.Sprintf(l.either("%s was not as usual: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), clock, n), fmt.Sprintf(l.either("usually at most %s", "平时至多 %s 笔"), usual)
 }
 
-// link returns the page with the stopped payments of the hour.
-func (o *unusualHour) link() string { return stoppedLink(o.start, o.start+hourMillis, risk.StepUp) }
+// link returns the URL of the hour's stopped payments.
+func (u *unusualHour) link() string { return stoppedLink(u.start, u.start+hourMillis, risk.StepUp) }
 
-// stoppedLink returns the page of payments with this advice or a stricter one. If to is zero, the
-// page has all of them since from.
-func stoppedLink(from, to int64, advice risk.Advice) string {
-	query := url.Values{"from": {time.UnixMilli(from).Format(time.RFC3339)}, "advice": {advice.String()}}
-	if to != 0 {
-		query.Set("to", time.UnixMilli(to).Format(time.RFC3339))
+// stoppedLink returns the URL of the payments with the given advice or a stricter one. A zero toMs
+// leaves the period open-ended.
+func stoppedLink(fromMs, toMs int64, advice risk.Advice) string {
+	query := url.Values{"from": {time.UnixMilli(fromMs).Format(time.RFC3339)}, "advice": {advice.String()}}
+	if toMs != 0 {
+		query.Set("to", time.UnixMilli(toMs).Format(time.RFC3339))
 	}
-	return address("decisions", query)
+	return pageURL("decisions", query)
 }
 
-// charts draws the stopped payments of each hour by advice, and all payments.
-func (d *pastHours) charts(l locale, odd []unusualHour) (stopped, all *chart) {
+// charts returns hourly charts of the stopped payments, by advice, and of all payments.
+func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
 	stopped, all = &chart{Height: 106, Scale: true}, &chart{Height: 32, Below: true, Label: l.either("All payments by hour", "每小时全部交易")}
-	busiestHour, mostStopped := d.begin, uint64(0)
+	busiestHour, mostStopped := p.startMs, uint64(0)
 	for i := range int64(displayedHours) {
-		at := d.begin + i*hourMillis
-		h, hour := d.hours[at], hourText(at)
+		startMs := p.startMs + i*hourMillis
+		h, hour := p.hours[startMs], formatClock(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedParts(h.GetStepUp(), limited, h.GetDeny()),
 			Title: fmt.Sprintf(l.either("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.Many(h.GetStepUp()), explain.Many(limited), explain.Many(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.Below = hour
 		}
-		if len(odd) > 0 && odd[0].start == at && !odd[0].hasTooFew {
-			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(odd[0].payments))
+		if len(unusual) > 0 && unusual[0].start == startMs && !unusual[0].hasTooFew {
+			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
 		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.Many(h.Payments()), Parts: []part{{"all", h.Payments()}}})
 		if n := h.Stopped(); n > mostStopped {
-			busiestHour, mostStopped = at, n
+			busiestHour, mostStopped = startMs, n
 		}
 	}
 	stopped.Label = l.either("Stopped payments of the last 24 hours by advice", "最近 24 小时按处置措施统计的拦截交易")
 	if mostStopped > 0 {
-		stopped.Label += fmt.Sprintf(l.either("; most between %s and %s", "；%s 至 %s 最多"), hourText(busiestHour), hourText(busiestHour+hourMillis))
+		stopped.Label += fmt.Sprintf(l.either("; most between %s and %s", "；%s 至 %s 最多"), formatClock(busiestHour), formatClock(busiestHour+hourMillis))
 	}
 	return stopped, all
 }
 
-// beginText returns the time at which the shown hours begin. At 23:00 and later, they begin on the
-// same day.
-func (l locale) beginText(begin int64) string {
-	if hourText(begin) == "00:00" {
+// periodStartText formats the start of the displayed period. That is yesterday, except from 23:00 on,
+// when it is midnight today.
+func (l locale) periodStartText(begin int64) string {
+	if formatClock(begin) == "00:00" {
 		return l.either("00:00 today", "今日 00:00 ")
 	}
-	return fmt.Sprintf(l.either("%s yesterday", "昨日 %s "), hourText(begin))
+	return fmt.Sprintf(l.either("%s yesterday", "昨日 %s "), formatClock(begin))
 }
 
-// figures are the numbers of all payments and of stopped ones.
-func (d *pastHours) figures(l locale) []stat {
-	total := d.sum(displayedHours, 0)
-	checked := stat{Label: fmt.Sprintf(l.either("Payments checked since %s", "%s起查询交易"), l.beginText(d.begin)), Number: explain.Many(total.Payments())}
-	weekAgo, endedHours := d.sum(displayedHours-1, usualDays), d.sum(displayedHours-1, 0) // without the last hour, which has not ended
-	if d.isKnown() && weekAgo.Payments() > 0 {
+// figures returns the totals of checked and of stopped payments.
+func (p *pastHours) figures(l locale) []stat {
+	total := p.sum(displayedHours, 0)
+	checked := stat{Label: fmt.Sprintf(l.either("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.Many(total.Payments())}
+	weekAgo, endedHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
+	if p.hasBaseline() && weekAgo.Payments() > 0 {
 		change := 100 * (float64(endedHours.Payments())/float64(weekAgo.Payments()) - 1)
 		if checked.Note = fmt.Sprintf(l.either("%+.0f%% on a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
 			checked.Note = l.either("as many as a week ago", "与上周同日持平")
@@ -193,10 +190,10 @@ func (d *pastHours) figures(l locale) []stat {
 	}
 	var notes []string
 	if total.Payments() > 0 {
-		notes = append(notes, l.either("", "占 ")+percentText(stoppedShare(total))+"%")
+		notes = append(notes, l.either("", "占 ")+formatShare(stoppedShare(total))+"%")
 	}
-	if lowestShare, highestShare, ok := d.usualShare(); ok {
-		from, to := percentText(lowestShare), percentText(highestShare)
+	if lowestShare, highestShare, ok := p.usualShare(); ok {
+		from, to := formatShare(lowestShare), formatShare(highestShare)
 		if from != to {
 			to = from + l.either(" to ", "–") + to
 		}
@@ -206,15 +203,14 @@ func (d *pastHours) figures(l locale) []stat {
 	return []stat{checked, stopped}
 }
 
-// usualShare returns the lowest and the highest share of stopped payments in one of the days
-// before.
-func (d *pastHours) usualShare() (lowest, highest float64, ok bool) {
-	if !d.isKnown() {
+// usualShare returns the lowest and highest daily share of stopped payments in the baseline.
+func (p *pastHours) usualShare() (lowest, highest float64, ok bool) {
+	if !p.hasBaseline() {
 		return 0, 0, false
 	}
 	lowest = 1
-	for day := range usualDays {
-		if total := d.sum(displayedHours, day+1); total.Payments() > 0 {
+	for day := range baselineDays {
+		if total := p.sum(displayedHours, day+1); total.Payments() > 0 {
 			lowest, highest, ok = min(lowest, stoppedShare(total)), max(highest, stoppedShare(total)), true
 		}
 	}
@@ -223,8 +219,8 @@ func (d *pastHours) usualShare() (lowest, highest float64, ok bool) {
 
 func stoppedShare(h *apiv1.PaymentHour) float64 { return float64(h.Stopped()) / float64(h.Payments()) }
 
-// percentText writes a share in percent, with about two significant digits.
-func percentText(share float64) string {
+// formatShare formats a fraction as a percentage with about two significant digits.
+func formatShare(share float64) string {
 	switch percent := 100 * share; {
 	case percent >= 10:
 		return strconv.FormatFloat(percent, 'f', 0, 64)

@@ -41,7 +41,7 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 		c.change(in.Hours)
 		var got []string
 		for _, hour := range newPastHours(in, now).unusualHours() {
-			text, usual := hour.sentence(locale{})
+			text, usual := hour.describe(locale{})
 			got = append(got, text+", "+usual)
 		}
 		if strings.Join(got, "|") != c.want {
@@ -70,7 +70,7 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 		t.Errorf("on the second day: %s", got)
 	}
 	empty := newPastHours(nil, now)
-	if got := empty.figures(locale{}); got[0].Number != "0" || len(empty.unusualHours()) != 0 || empty.isKnown() {
+	if got := empty.figures(locale{}); got[0].Number != "0" || len(empty.unusualHours()) != 0 || empty.hasBaseline() {
 		t.Errorf("without payments: %+v", got)
 	}
 	stopped, all := empty.charts(locale{}, nil)

@@ -12,26 +12,26 @@ import (
 )
 
 const (
-	// maxUpload is the largest size of a file, in bytes. Two million lines with a phone and a note
-	// each take about half of it.
-	maxUpload = 256 << 20
-	// uploadPage is the page that accepts files of this size.
+	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number and
+	// a note, take about half of that.
+	maxUploadBytes = 256 << 20
+	// uploadPage is the only page that accepts files this large.
 	uploadPage = "report"
 )
 
-// bodyLimit returns the largest size of a request to a page, in bytes. It includes the file and the
-// rest of the form.
+// bodyLimit returns the maximum request size for a page, in bytes, including any file.
 func bodyLimit(page string) int64 {
 	switch page {
 	case uploadPage:
-		return maxUpload + maxForm
+		return maxUploadBytes + maxFormBytes
 	case inspections:
-		return maxInspections + maxForm
+		return maxInspectionsBytes + maxFormBytes
 	}
-	return 2 * maxForm
+	return 2 * maxFormBytes
 }
 
-// limitedBody is the body of a request. Beyond its limit, Read returns an [http.MaxBytesError].
+// limitedBody is a request body whose Read returns an [http.MaxBytesError] once the limit is
+// exceeded.
 type limitedBody struct {
 	io.ReadCloser
 	remaining int64
@@ -48,16 +48,16 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// discardBody reads the rest of a request and drops it, because browsers show no answer before they
-// have sent everything.
+// discardBody drains the request, because browsers do not show a response until they have finished
+// sending.
 func discardBody(r *http.Request) {
-	if b, bounded := r.Body.(*limitedBody); bounded {
+	if b, ok := r.Body.(*limitedBody); ok {
 		_, _ = io.Copy(io.Discard, b.ReadCloser)
 	}
 }
 
-// upload returns the file that was sent with a form. The text is empty if no file was chosen.
-func (v *visit) upload(name string, limit int64) (text []byte, filename string, err error) {
+// readFormFile reads the file in the named form field into memory. text is empty if no file was selected.
+func (v *visit) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
 	tooLarge := func() error {
 		discardBody(v.Request)
 		if limit < 1<<20 {
@@ -67,11 +67,11 @@ func (v *visit) upload(name string, limit int64) (text []byte, filename string, 
 		return newPageError("%s：文件超过 %d MiB，即本页面允许的上限，请选择较小的文件或拆分后提交",
 			"%s: has more than %d MiB, which is the most that this page takes; choose a smaller one, or split it", name, limit>>20)
 	}
-	if v.ContentLength > limit+maxForm {
+	if v.ContentLength > limit+maxFormBytes {
 		return nil, "", tooLarge()
 	}
-	if err := v.ParseMultipartForm(limit + maxForm); err != nil { // in memory, and never on the disk
-		if _, large := errors.AsType[*http.MaxBytesError](err); large {
+	if err := v.ParseMultipartForm(limit + maxFormBytes); err != nil { // never spills to disk
+		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 			return nil, "", tooLarge()
 		}
 		return nil, "", errForm
@@ -90,34 +90,33 @@ func (v *visit) upload(name string, limit int64) (text []byte, filename string, 
 	return text, header.Filename, err
 }
 
-// upload is an uploaded file of identifiers. Where the system allows it, the file is removed from
-// its directory while it is still open. So nobody else can find it, and nothing is left when the
-// console ends.
+// upload is an uploaded file of identifiers, stored in a temporary file. Where possible, the file
+// is unlinked while still open. Nobody else can then find it, and it vanishes when the process
+// exits.
 type upload struct {
 	Name string
 	file *os.File
 	size int64
 }
 
-func newUpload(name string, in io.Reader) (*upload, error) {
+func newUpload(name string, content io.Reader) (*upload, error) {
 	file, err := os.CreateTemp("", "risknet-*")
 	if err != nil {
 		return nil, fmt.Errorf("file: cannot be kept while it is read: %w", err)
 	}
 	u := &upload{Name: name, file: file}
 	_ = os.Remove(file.Name()) // fails on Windows, where close removes the file
-	if u.size, err = io.Copy(file, in); err != nil {
+	if u.size, err = io.Copy(file, content); err != nil {
 		u.close()
 		return nil, err
 	}
 	return u, nil
 }
 
-// open returns a reader that begins at the start of the file. Several readers can be used at the
-// same time.
+// open returns a new reader for the file. Several readers may be used concurrently.
 func (u *upload) open() io.Reader { return io.NewSectionReader(u.file, 0, u.size) }
 
-// close closes and removes the file. It can be called several times, and on nil.
+// close closes and removes the file. It is safe to call repeatedly and on nil.
 func (u *upload) close() {
 	if u != nil {
 		_ = u.file.Close()
@@ -125,12 +124,12 @@ func (u *upload) close() {
 	}
 }
 
-// maxFormParts is the largest number of fields and files in a form.
+// maxFormParts limits the number of fields and files in a form.
 const maxFormParts = 200
 
-// readUpload reads a form that can have a file. The file is nil if none was chosen.
+// readUpload reads a multipart form. The upload is nil if no file was selected.
 func readUpload(r *http.Request) (url.Values, *upload, error) {
-	if r.ContentLength > maxUpload+maxForm {
+	if r.ContentLength > maxUploadBytes+maxFormBytes {
 		discardBody(r)
 		return url.Values{}, nil, errFileTooLarge
 	}
@@ -150,7 +149,7 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 		if err != nil {
 			file.close()
 			discardBody(r)
-			if _, large := errors.AsType[*http.MaxBytesError](err); large {
+			if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 				err = errFileTooLarge
 			}
 			return values, nil, err
@@ -160,18 +159,18 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 	return values, nil, errForm
 }
 
-var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: is larger than %d MiB; split it, or use the command `risknet list import`, which takes up to 4 GiB", maxUpload>>20)
+var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: is larger than %d MiB; split it, or use the command `risknet list import`, which takes up to 4 GiB", maxUploadBytes>>20)
 
 func readPart(part *multipart.Part, values url.Values, file *upload) (*upload, error) {
 	if name := part.FileName(); name != "" {
 		file.close()
-		file, err := newUpload(name, io.LimitReader(part, maxUpload+1))
-		if err == nil && file.size > maxUpload {
+		file, err := newUpload(name, io.LimitReader(part, maxUploadBytes+1))
+		if err == nil && file.size > maxUploadBytes {
 			err = errFileTooLarge
 		}
 		return file, err
 	}
-	text, err := io.ReadAll(io.LimitReader(part, maxForm))
+	text, err := io.ReadAll(io.LimitReader(part, maxFormBytes))
 	if part.FormName() != "file" {
 		values.Add(part.FormName(), strings.TrimSpace(string(text)))
 	}

@@ -15,26 +15,25 @@ import (
 	"github.com/risknet/risknet/audit"
 )
 
-// verificationReport is the report of a verification of the ledger, for the files of a supervisor.
-// The last report is stored on this machine, beside the data from which the next verification
-// continues.
+// verificationReport is the result of verifying the ledger, suitable for filing with a regulator.
+// The latest report is stored locally, next to the state from which the next verification resumes.
 type verificationReport struct {
 	BeganMS, EndedMS int64
-	Origin, Network  string // name of the ledger, and id of its network
+	Origin, Network  string // the ledger's name and the network's id
 	Root             string
-	Before, Size     uint64 // number of leaves that were verified earlier, and of all leaves
+	Before, Size     uint64 // entries verified by earlier runs; total entries
 	SignedBy         namedNode
 	Cosigned         []namedNode
 	Passed           bool // all entries were verified
 	Nodes            []verifiedNode
 	Problems         []problem
-	Earlier          []earlierReport // earlier reports, the newest first
+	Earlier          []earlierReport // newest first
 }
 
 func (r *verificationReport) isGood() bool { return len(r.Problems) == 0 }
 
-// countUnverified returns the number of entries that are not verified yet in a ledger of this size.
-// Without a successful verification, these are all entries.
+// countUnverified returns how many entries of a ledger of the given size are unverified. Unless r
+// is a successful verification, that is all of them.
 func (r *verificationReport) countUnverified(size uint64) uint64 {
 	if r == nil || !r.Passed || !r.isGood() {
 		return size
@@ -42,39 +41,38 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 	return size - min(size, r.Size)
 }
 
-// visitPeriod is the time for which a verification counts as a part of the present visit of the
-// auditor.
-const visitPeriod = time.Hour
+// auditSessionPeriod is how long a verification counts as part of the auditor's current session.
+const auditSessionPeriod = time.Hour
 
-// lastVisit returns the size and the time of the last good verification before the present visit of
-// the auditor. So the auditor sees all news since then, also after verifying the ledger in this
-// visit. Without an earlier verification, lastVisit returns the last one. It returns zeros if the
-// ledger is not verified.
-func (r *verificationReport) lastVisit(now time.Time) (size uint64, ended int64) {
+// previousSession returns the ledger size and end time of the last successful verification before the
+// auditor's current session. News is shown from that point, so verifying again does not clear it.
+// If all verifications belong to this session, previousSession returns the oldest. It returns zeros if r
+// is not a successful verification.
+func (r *verificationReport) previousSession(now time.Time) (size uint64, endedMs int64) {
 	if r == nil || !r.Passed || !r.isGood() {
 		return 0, 0
 	}
-	size, ended = r.Size, r.EndedMS
+	size, endedMs = r.Size, r.EndedMS
 	for _, earlier := range r.Earlier {
-		if now.Sub(time.UnixMilli(ended)) >= visitPeriod || !earlier.Good {
+		if now.Sub(time.UnixMilli(endedMs)) >= auditSessionPeriod || !earlier.Good {
 			break
 		}
-		size, ended = earlier.Size, earlier.EndedMS
+		size, endedMs = earlier.Size, earlier.EndedMS
 	}
-	return size, ended
+	return size, endedMs
 }
 
-// maxEarlierReports is the largest number of earlier reports that the last report lists.
+// maxEarlierReports limits the history kept in a report.
 const maxEarlierReports = 8
 
 type earlierReport struct {
 	EndedMS int64
 	Size    uint64
-	Anew    bool // it verified all entries again
+	Anew    bool // it verified the whole ledger from scratch
 	Good    bool
 }
 
-// namedNode is a node with its institution. AtMS is the time of its signature, if it has signed.
+// namedNode is a node and its institution. AtMS is the time of its signature, if any.
 type namedNode struct {
 	Name, Institution string
 	AtMS              int64
@@ -93,13 +91,13 @@ const (
 	answerMissing = "could not be read"
 )
 
-// problem is a fault that a verification has found.
+// problem is a finding of a verification.
 type problem struct {
-	Kind     string      // problemChanged or another one of the constants below
-	Accused  []namedNode // nodes that the problem accuses
-	Number   uint64      // number of the leaf, or number of leaves, for the text
-	Text     string      // error text of package audit
-	Evidence string      // name of the file with the evidence; empty if there is none
+	Kind     string      // one of the problem constants below
+	Accused  []namedNode // the nodes at fault
+	Number   uint64      // an entry number or a ledger size, depending on Kind
+	Text     string      // error text from package audit
+	Evidence string      // name of the evidence file, or empty
 }
 
 const (
@@ -113,9 +111,9 @@ const (
 	problemSilent   = "silent"
 )
 
-// problemOf returns the problem that an error describes. IsAccusation is true if the verification
-// has found a problem. Any other error only means that the verification could not be carried out.
-func problemOf(err error) (p problem, isAccusation bool) {
+// toProblem converts err to a problem. isFinding is false if err only means that the verification
+// could not run.
+func toProblem(err error) (p problem, isFinding bool) {
 	if err == nil {
 		return p, false
 	}
@@ -134,7 +132,7 @@ func problemOf(err error) (p problem, isAccusation bool) {
 	return p, p.Kind != ""
 }
 
-// problemText describes a problem, with the names of nodes and institutions.
+// problemText describes a problem, naming the nodes and institutions at fault.
 func (l locale) problemText(p *problem) string {
 	nodes := l.nodesText(p.Accused)
 	switch p.Kind {
@@ -156,7 +154,7 @@ func (l locale) problemText(p *problem) string {
 	return l.translate("%s: there are signed checkpoints that contradict each other.", nodes)
 }
 
-// nodeText returns the name of a node with its institution.
+// nodeText formats a node as "name (institution)".
 func (l locale) nodeText(node namedNode) string {
 	if node.Institution == "" {
 		return node.Name
@@ -164,9 +162,9 @@ func (l locale) nodeText(node namedNode) string {
 	return l.translate("%s (%s)", node.Name, node.Institution)
 }
 
-func (l locale) nodesText(list []namedNode) string {
+func (l locale) nodesText(nodes []namedNode) string {
 	text := ""
-	for i, node := range list {
+	for i, node := range nodes {
 		if i > 0 {
 			text += l.translate(", ")
 		}
@@ -175,10 +173,10 @@ func (l locale) nodesText(list []namedNode) string {
 	return text
 }
 
-// addResults adds the results of a verification to the report. Nodes has the nodes of the network,
-// and nodeAddress is the address of the node whose ledger was read.
-func (r *verificationReport) addResults(account *audit.Account, err error, nodes []*apiv1.Node, nodeAddress string) {
-	r.Size, r.Root, r.Origin = account.Signed.Size, hex.EncodeToString(account.Signed.Root[:]), account.Signed.Origin
+// addResults fills the report from a verification's result and error. nodeAddress identifies the
+// node whose ledger was read.
+func (r *verificationReport) addResults(outcome *audit.Account, err error, nodes []*apiv1.Node, nodeAddress string) {
+	r.Size, r.Root, r.Origin = outcome.Signed.Size, hex.EncodeToString(outcome.Signed.Root[:]), outcome.Signed.Origin
 	findNode := func(name string) namedNode {
 		index := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Name == name || n.Http == name })
 		if index < 0 {
@@ -187,7 +185,7 @@ func (r *verificationReport) addResults(account *audit.Account, err error, nodes
 		return namedNode{Name: nodes[index].Name, Institution: nodes[index].Institution}
 	}
 	r.SignedBy = findNode(nodeAddress)
-	if report := account.Report; report != nil {
+	if report := outcome.Report; report != nil {
 		r.Passed, r.Network, r.Before, r.Size = true, report.Network.String(), report.Before, report.Size
 		r.SignedBy = namedNode{Name: report.SignedBy, Institution: report.Signer}
 		for _, c := range report.Cosigners {
@@ -195,11 +193,11 @@ func (r *verificationReport) addResults(account *audit.Account, err error, nodes
 		}
 	}
 	if err != nil {
-		p, _ := problemOf(err)
+		p, _ := toProblem(err)
 		p.Accused = []namedNode{r.SignedBy}
 		r.Problems = append(r.Problems, p)
 	}
-	for _, n := range account.Nodes {
+	for _, n := range outcome.Nodes {
 		result := verifiedNode{namedNode: namedNode{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: answerGood}
 		if n.Err != nil {
 			result.Answer, result.Error = answerMissing, n.Err.Error()
@@ -210,11 +208,11 @@ func (r *verificationReport) addResults(account *audit.Account, err error, nodes
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
-	if err != nil && len(account.Alarms) > 0 { // the alarms describe the same problems, with evidence
+	if err != nil && len(outcome.Alarms) > 0 { // the alarms repeat these problems, with evidence
 		r.Problems = nil
 	}
-	for _, alarm := range account.Alarms {
-		p, _ := problemOf(err)
+	for _, alarm := range outcome.Alarms {
+		p, _ := toProblem(err)
 		if p.Text = alarm.Text; p.Kind == "" {
 			p.Kind = problemContrary
 			if len(alarm.Evidence) == 0 {
@@ -231,9 +229,9 @@ func (r *verificationReport) addResults(account *audit.Account, err error, nodes
 	}
 }
 
-// keepEvidence saves the evidence of each alarm in a file, and adds the name of the file to the
-// problem. The last problems of the report belong to the alarms, in the same order.
-func (r *verificationReport) keepEvidence(dir string, alarms []audit.Alarm) error {
+// saveEvidence writes each alarm's evidence to a file and records the file name in the matching
+// problem. The alarms correspond, in order, to the last entries of r.Problems.
+func (r *verificationReport) saveEvidence(dir string, alarms []audit.Alarm) error {
 	first := len(r.Problems) - len(alarms)
 	for i, alarm := range alarms {
 		if len(alarm.Evidence) == 0 {
@@ -258,7 +256,7 @@ func (r *verificationReport) Missing() (nodes []namedNode) {
 	return nodes
 }
 
-// reportFile is the name of the file with the last report.
+// conformanceReportPath is the file that holds the latest report.
 const reportFile = "report.json"
 
 func (r *verificationReport) save(dir string) error {
@@ -266,15 +264,15 @@ func (r *verificationReport) save(dir string) error {
 	if err != nil {
 		return err
 	}
-	next := filepath.Join(dir, reportFile+".new")
-	if err := os.WriteFile(next, data, 0o600); err != nil {
+	tempPath := filepath.Join(dir, reportFile+".new")
+	if err := os.WriteFile(tempPath, data, 0o600); err != nil {
 		return err
 	}
-	return os.Rename(next, filepath.Join(dir, reportFile))
+	return os.Rename(tempPath, filepath.Join(dir, reportFile))
 }
 
-// lastVerified reads the last report. It returns nil if nothing was verified yet.
-func lastVerified(dir string) (*verificationReport, error) {
+// loadLastReport loads the latest report, or returns nil if there is none.
+func loadLastReport(dir string) (*verificationReport, error) {
 	data, err := os.ReadFile(filepath.Join(dir, reportFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -21,7 +21,7 @@ import (
 // verifyView is the page on which an auditor verifies the ledger and the data that nodes store. It
 // has the last report.
 type verifyView struct {
-	Fault    *fault              // why the last verification did not finish
+	Fault    *errorView          // why the last verification did not finish
 	Report   *verificationReport // nil if nothing was verified yet
 	Good     bool
 	Verdict  verdict
@@ -65,28 +65,28 @@ type problemView struct{ Text, Detail, Evidence string }
 
 var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: is a member's, and nodes show their records only to the auditor and the hub; open the console with the profile of one of these")
 
-func (d *auditDesk) verifyPage(v *visit) error {
-	if d.resultsDir == "" {
+func (h *auditHandlers) verifyPage(v *visit) error {
+	if h.resultsDir == "" {
 		return errNotAuditor
 	}
-	d.mu.Lock()
-	number := d.verifyTask
-	d.mu.Unlock()
+	h.mu.Lock()
+	number := h.verifyTask
+	h.mu.Unlock()
 	var taskErr error
-	if t := d.tasks.get(number); t != nil {
+	if t := h.tasks.get(number); t != nil {
 		if !t.hasEnded() {
 			return v.showProgress("Verify the ledger", t)
 		}
 		taskErr = t.err
 	}
-	lastReport, err := lastVerified(d.resultsDir)
-	page := &verifyView{Report: lastReport, Fault: v.auditFault(cmp.Or(taskErr, err)), Kept: d.resultsDir}
-	size, sizeErr := d.ledgerSize(v.Context())
+	lastReport, err := loadLastReport(h.resultsDir)
+	page := &verifyView{Report: lastReport, Fault: v.explainAuditError(cmp.Or(taskErr, err)), Kept: h.resultsDir}
+	size, sizeErr := h.ledgerSize(v.Context())
 	if sizeErr == nil {
 		page.Task, page.Done = v.verificationTask(lastReport, size), lastReport.countUnverified(size) == 0
-		if newest := d.findNewest(lastReport, size); newest == nil {
+		if newest := h.findNewest(lastReport, size); newest == nil {
 			page.Reading = true
-		} else if reporterNames, err := d.namesOf(v); err == nil {
+		} else if reporterNames, err := h.loadNames(v); err == nil {
 			page.News = v.ledgerNews(lastReport, newest, reporterNames)
 		} else {
 			return err
@@ -166,25 +166,25 @@ func (l locale) checkedParts(r *verificationReport) []checkedPart {
 }
 
 // verify starts a verification, unless one is running.
-func (d *auditDesk) verify(v *visit) error {
+func (h *auditHandlers) verify(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	if d.resultsDir == "" {
+	if h.resultsDir == "" {
 		return errNotAuditor
 	}
 	anew := v.PostForm.Get("anew") != ""
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if t := d.tasks.get(d.verifyTask); t == nil || t.hasEnded() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.tasks.get(h.verifyTask); t == nil || t.hasEnded() {
 		l := v.locale
-		d.verifyTask = d.tasks.start(func(ctx context.Context, t *task) (any, error) { return nil, d.runVerification(ctx, t, l, anew) })
+		h.verifyTask = h.tasks.start(func(ctx context.Context, t *task) (any, error) { return nil, h.runVerification(ctx, t, l, anew) })
 	}
 	return v.redirect("verify")
 }
 
-func (d *auditDesk) runVerification(ctx context.Context, t *task, l locale, anew bool) error {
-	ledger, err := d.openLedger()
+func (h *auditHandlers) runVerification(ctx context.Context, t *task, l locale, anew bool) error {
+	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
@@ -200,43 +200,43 @@ func (d *auditDesk) runVerification(ctx context.Context, t *task, l locale, anew
 	}
 	showEntries(0, 0)
 	account, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showRecords(0, len(nodes)) },
-		Options: audit.Options{Keep: d.resultsDir, Anew: anew, Progress: showEntries, Checked: showRecords}})
+		Options: audit.Options{Keep: h.resultsDir, Anew: anew, Progress: showEntries, Checked: showRecords}})
 	if err != nil {
-		if _, isAccusation := problemOf(err); !isAccusation || account == nil || ctx.Err() != nil {
+		if _, isAccusation := toProblem(err); !isAccusation || account == nil || ctx.Err() != nil {
 			return err
 		}
 	}
-	report.addResults(account, err, nodes, d.node.Profile().HTTP)
+	report.addResults(account, err, nodes, h.node.Profile().HTTP)
 	report.EndedMS = wallclock.Now().UnixMilli()
-	if lastReport, err := lastVerified(d.resultsDir); err == nil && lastReport != nil {
+	if lastReport, err := loadLastReport(h.resultsDir); err == nil && lastReport != nil {
 		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.isGood()}}, lastReport.Earlier...)
 		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]
 	}
-	return errors.Join(report.keepEvidence(d.resultsDir, account.Alarms), report.save(d.resultsDir))
+	return errors.Join(report.saveEvidence(h.resultsDir, account.Alarms), report.save(h.resultsDir))
 }
 
 // report returns the last report, for files.
-func (d *auditDesk) report() (*verificationReport, error) {
-	if d.resultsDir == "" {
+func (h *auditHandlers) report() (*verificationReport, error) {
+	if h.resultsDir == "" {
 		return nil, errNotAuditor
 	}
-	lastReport, err := lastVerified(d.resultsDir)
+	lastReport, err := loadLastReport(h.resultsDir)
 	if err == nil && lastReport == nil {
 		err = newPageError("尚未进行过核验，请在“核验”中开始", "path: nothing was verified yet; begin under Verify")
 	}
 	return lastReport, err
 }
 
-func (d *auditDesk) verifySheet(v *visit) error {
-	r, err := d.report()
+func (h *auditHandlers) verifyCSV(v *visit) error {
+	r, err := h.report()
 	if err != nil {
 		return err
 	}
 	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	sheet := [][]string{{v.translate("Verified at"), v.translate("Ledger"), v.translate("Entries verified before"), v.translate("Ledger size"), v.translate("Root"), v.translate("Signed by"), v.translate("Node"), v.translate("Institution"),
+	table := [][]string{{v.translate("Verified at"), v.translate("Ledger"), v.translate("Entries verified before"), v.translate("Ledger size"), v.translate("Root"), v.translate("Signed by"), v.translate("Node"), v.translate("Institution"),
 		v.translate("Ledger size of the node"), v.translate("Records"), v.translate("Result"), v.translate("Details")}}
 	add := func(node, institution, size, records, result, details string) {
-		sheet = append(sheet, []string{time.UnixMilli(r.EndedMS).Format(time.RFC3339), r.Origin, number(r.Before), number(r.Size), r.Root, v.nodeText(r.SignedBy), node, institution, size, records, result, details})
+		table = append(table, []string{time.UnixMilli(r.EndedMS).Format(time.RFC3339), r.Origin, number(r.Before), number(r.Size), r.Root, v.nodeText(r.SignedBy), node, institution, size, records, result, details})
 	}
 	for _, n := range r.Nodes {
 		add(n.Name, n.Institution, number(n.Size), number(n.Records), v.word(n.Answer), n.Error)
@@ -246,12 +246,12 @@ func (d *auditDesk) verifySheet(v *visit) error {
 			add(v.nodesText(p.Accused), "", "", "", v.problemText(&p), p.Text)
 		}
 	}
-	return v.sendSheet("verified-"+time.UnixMilli(r.EndedMS).Format(time.DateOnly), sheet)
+	return v.sendCSV("verified-"+time.UnixMilli(r.EndedMS).Format(time.DateOnly), table)
 }
 
 // sendEvidence sends a file with evidence. Anybody who knows the network's id can check it.
-func (d *auditDesk) sendEvidence(v *visit) error {
-	r, err := d.report()
+func (h *auditHandlers) sendEvidence(v *visit) error {
+	r, err := h.report()
 	if err != nil {
 		return err
 	}
@@ -259,7 +259,7 @@ func (d *auditDesk) sendEvidence(v *visit) error {
 	if name == "" || !slices.ContainsFunc(r.Problems, func(p problem) bool { return p.Evidence == name }) {
 		return errNoPage
 	}
-	data, err := os.ReadFile(filepath.Join(d.resultsDir, name))
+	data, err := os.ReadFile(filepath.Join(h.resultsDir, name))
 	if err != nil {
 		return err
 	}

@@ -35,8 +35,8 @@ type newestEntries struct {
 }
 
 // ledgerSize returns the number of entries of the ledger.
-func (d *auditDesk) ledgerSize(ctx context.Context) (uint64, error) {
-	ledger, err := d.openLedger()
+func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
+	ledger, err := h.openLedger()
 	if err != nil {
 		return 0, err
 	}
@@ -51,18 +51,18 @@ func (d *auditDesk) ledgerSize(ctx context.Context) (uint64, error) {
 // findNewest returns the newest entries of a ledger of the given size. Entries with many listings
 // take long to read. If reading takes longer than startWait, findNewest returns the entries that
 // were read last, or nil if these are too old.
-func (d *auditDesk) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
-	verified, _ := lastReport.lastVisit(wallclock.Now())
+func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
+	verified, _ := lastReport.previousSession(wallclock.Now())
 	verified = min(verified, size)
 	isUsable := func(n *newestEntries) bool {
 		return n != nil && n.verified == verified && time.Since(n.at) < newestMaxAge
 	}
-	newest := d.newest.value()
+	newest := h.newest.value()
 	if !isUsable(newest) || newest.size != size {
-		newest, _ = d.newest.refresh(0, d.tasks.running.Go, func() (*newestEntries, error) {
-			ctx, stop := context.WithTimeout(d.tasks.context, requestTimeout)
+		newest, _ = h.newest.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
+			ctx, stop := context.WithTimeout(h.tasks.context, requestTimeout)
 			defer stop()
-			return d.readNewest(ctx, verified), nil
+			return h.readNewest(ctx, verified), nil
 		})(startWait)
 	}
 	if !isUsable(newest) {
@@ -73,9 +73,9 @@ func (d *auditDesk) findNewest(lastReport *verificationReport, size uint64) *new
 
 // readNewest reads the newest entries of the ledger. Verified is the number of entries that were
 // verified before.
-func (d *auditDesk) readNewest(ctx context.Context, verified uint64) *newestEntries {
+func (h *auditHandlers) readNewest(ctx context.Context, verified uint64) *newestEntries {
 	newest := &newestEntries{verified: verified, at: time.Now(), unread: true}
-	ledger, err := d.openLedger()
+	ledger, err := h.openLedger()
 	if err != nil {
 		return newest
 	}
@@ -140,7 +140,7 @@ func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *t
 
 // ledgerNews says whether the newest entries of the ledger are as usual. It returns nil if they
 // could not be read.
-func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries, reporterNames names) *newsLine {
+func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries, reporterNames nameMap) *newsLine {
 	if newest.unread {
 		return nil
 	}
@@ -148,17 +148,17 @@ func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries
 	period := v.either("in the last 24 hours", "最近 24 小时")
 	if newest.cut {
 		from := newest.lines[len(newest.lines)-1].At
-		period = fmt.Sprintf(v.either("since %s", "%s 以来"), v.day(from, now)+" "+from.Format("15:04"))
-	} else if _, endedMS := lastReport.lastVisit(now); endedMS != 0 {
+		period = fmt.Sprintf(v.either("since %s", "%s 以来"), v.formatDay(from, now)+" "+from.Format("15:04"))
+	} else if _, endedMS := lastReport.previousSession(now); endedMS != 0 {
 		ended := time.UnixMilli(endedMS)
 		switch age := now.Sub(ended); {
 		case age > 24*time.Hour:
 			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relative(ended, now))
-		case age >= visitPeriod:
+		case age >= auditSessionPeriod:
 			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relative(ended, now))
 		}
 	}
-	news := &entryNews{}
+	news := &entryCounts{}
 	for _, line := range newest.lines {
 		news.add(line.Kind, line.Refusal != "")
 	}

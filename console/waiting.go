@@ -44,7 +44,7 @@ func deadlineOf(e *apiv1.InboxEntry) int64 {
 // lookDeadline returns the time by which a person should look at an entry. That is its deadline or,
 // without one, some time from now that depends on the kind of entry.
 func lookDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
-	return cmp.Or(deadlineOf(e), now.Add(entryKindOf(e.What).lookWithin).UnixMilli())
+	return cmp.Or(deadlineOf(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
 }
 
 // waitingRows returns the rows for open entries.
@@ -60,7 +60,7 @@ func (c *Console) waitingRows(v *visit, entries []*apiv1.InboxEntry, now time.Ti
 		})
 		ownRows := len(list)
 		switch {
-		case !entryKindOf(kind).hasOwnRows && len(list) > 1:
+		case !lookupEntryKind(kind).hasOwnRows && len(list) > 1:
 			ownRows = 0
 		case len(list) > maxRowsPerKind:
 			ownRows = maxRowsPerKind - 1
@@ -88,8 +88,8 @@ func firstRows(rows []waitingRow) (list []todo) {
 
 // newWaitingRow returns a row with the badge, deadline, waiting time and link of its first entry.
 func (v *visit) newWaitingRow(e *apiv1.InboxEntry, now time.Time) waitingRow {
-	kind := entryKindOf(e.What)
-	return waitingRow{todo{Kind: v.withCount(kind.topic.badge, 0), DueMS: deadlineOf(e), Due: v.waitingTime(e.AtMs, now), Link: v.link(address("inbox", url.Values{"what": {e.What}}))}, lookDeadline(e, now), e.AtMs}
+	kind := lookupEntryKind(e.What)
+	return waitingRow{todo{Kind: v.withCount(kind.topic.badge, 0), DueMS: deadlineOf(e), Due: v.waitingTime(e.AtMs, now), Link: v.link(pageURL("inbox", url.Values{"what": {e.What}}))}, lookDeadline(e, now), e.AtMs}
 }
 
 // waitingTime returns a text with the time that an entry has waited. The text is empty if since is
@@ -120,12 +120,12 @@ func (l locale) allEntriesText(open int) string {
 
 // singleEntryRow returns the row of one entry.
 func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Time) waitingRow {
-	l, kind, row := v.locale, entryKindOf(entry.What), v.newWaitingRow(entry, now)
+	l, kind, row := v.locale, lookupEntryKind(entry.What), v.newWaitingRow(entry, now)
 	row.Text, row.Do = l.describeEntry(entry), l.withCount(kind.button, 0)
 	if c.role == roleHub && kind.topic.name == complaintTopic.name && kind.button == answerButton {
 		row.Do = l.withCount(decideButton, 0)
 	}
-	if page := linkOf(entry); page != "" {
+	if page := entryURL(entry); page != "" {
 		row.Link = v.link(page)
 	}
 	if entry.State == "taken" {
@@ -156,7 +156,7 @@ func (l locale) joinWords(words ...string) string {
 // entries of that kind have rows of their own, and the text begins with "Others".
 func (v *visit) groupedEntriesRow(list []*apiv1.InboxEntry, hasMore bool, now time.Time) waitingRow {
 	l, row, n := v.locale, v.newWaitingRow(list[0], now), len(list)
-	row.Text, row.Do = l.withCount(entryKindOf(list[0].What).several, n), l.either("All", "全部")
+	row.Text, row.Do = l.withCount(lookupEntryKind(list[0].What).several, n), l.either("All", "全部")
 	if list[0].What == "payments_passed" {
 		row.Text, row.Link = v.passedPaymentsText(list), v.link("alerts")
 	}
@@ -172,7 +172,7 @@ func (v *visit) groupedEntriesRow(list []*apiv1.InboxEntry, hasMore bool, now ti
 	if partner := list[0].Partner; partner != "" {
 		row.Details = append(row.Details, l.either("The first one: ", "最早一项：")+partner)
 	}
-	if takersText := l.takersText(list); takersText != "" {
+	if takersText := l.claimSummary(list); takersText != "" {
 		row.Details = append(row.Details, takersText)
 	}
 	if row.Money = strings.Join(l.amounts(sums), " + "); row.Money != "" {

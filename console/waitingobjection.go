@@ -47,5 +47,5 @@ func (c *Console) objectionLink(list []*apiv1.Listing) string {
 	if len(query) == 0 || c.role == roleAuditor {
 		return ""
 	}
-	return address("complaints/new", query)
+	return pageURL("complaints/new", query)
 }

@@ -19,10 +19,10 @@ type warningView struct {
 	CanMarkAsSeen bool    // the person can tell the sender that somebody looks at it
 	Answer        []field // fields for an answer; empty if there is nothing to answer
 	CanAskForHold bool    // the person can ask the partner to keep the money back
-	Fault         *fault
+	Fault         *errorView
 }
 
-func (c *Console) warningInAddress(v *visit) (found *apiv1.OrderWarning, err error) {
+func (c *Console) warningFromURL(v *visit) (found *apiv1.OrderWarning, err error) {
 	err = c.node.Warnings(v.Context(), &apiv1.ListWarningsRequest{Id: v.PathValue("id")}, func(w *apiv1.OrderWarning) error {
 		found = w
 		return nil
@@ -35,24 +35,24 @@ func (c *Console) warningInAddress(v *visit) (found *apiv1.OrderWarning, err err
 
 func (c *Console) warningPage(v *visit) error { return c.showWarning(v, url.Values{}, nil) }
 
-func (c *Console) showWarning(v *visit, values url.Values, fault error) error {
-	warning, err := c.warningInAddress(v)
+func (c *Console) showWarning(v *visit, values url.Values, formErr error) error {
+	warning, err := c.warningFromURL(v)
 	if err != nil {
 		return err
 	}
-	page := &warningView{warningRow: v.warningRow(warning), Waits: v.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: v.faultOf(fault)}
+	page := &warningView{warningRow: v.warningRow(warning), Waits: v.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: v.explainError(formErr)}
 	if page.Steps, err = c.stepsAbout(v, warning.Id); err != nil {
 		return err
 	}
 	if page.Ours && c.canWrite() {
 		page.CanMarkAsSeen = warning.State == partner.Delivered
 		page.Answer = []field{{Name: "result", Label: "What was done", Value: values.Get("result"),
-			Options: append(append([]option{{"", v.translate("Choose one")}}, v.handlingResults()[1:]...), option{partner.NotConfirmed, v.translate("Nothing, because nothing is wrong")})},
+			Options: append(append([]option{{"", v.translate("Choose one")}}, v.handlingOptions()[1:]...), option{partner.NotConfirmed, v.translate("Nothing, because nothing is wrong")})},
 			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
 	}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
 }

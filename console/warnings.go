@@ -33,7 +33,7 @@ type warningsView struct {
 	Partly          bool // there are more warnings than were read
 	CanSendWarnings bool // the person is allowed to send warnings
 	Sheet           string
-	Fault           *fault
+	Fault           *errorView
 	// Filtered is set if the address names a filter.
 	Filtered bool
 	pager
@@ -43,7 +43,7 @@ type warningsView struct {
 // come first. Within each part, the last changed warning is the first.
 func (c *Console) warnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool, err error) {
 	query := v.URL.Query()
-	if err := v.readPartner(query); err != nil {
+	if err := v.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
 	request := &apiv1.ListWarningsRequest{States: allowedStates(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
@@ -78,18 +78,18 @@ func (c *Console) warnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool
 }
 
 func (c *Console) warningsPage(v *visit) error {
-	page := &warningsView{CanSendWarnings: c.canWrite(), Filtered: v.URL.RawQuery != "", Sheet: address("warnings.csv", v.URL.Query())}
+	page := &warningsView{CanSendWarnings: c.canWrite(), Filtered: v.URL.RawQuery != "", Sheet: pageURL("warnings.csv", v.URL.Query())}
 	var err error
 	if page.Filter, err = c.partnerFilter(v, fields.WarningStates); err != nil {
 		return err
 	}
 	var list []*apiv1.OrderWarning
 	if list, page.Partly, err = c.warnings(v); err == nil {
-		page.pager, err = v.newPager("warnings", len(list), pageRows)
+		page.pager, err = v.newPager("warnings", len(list), rowsPerPage)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Fault = statusOf(err), v.faultOf(err)
+		status, page.Fault = httpStatus(err), v.explainError(err)
 	}
 	for i, warning := range list {
 		if fields.WaitsForAnswer(warning) {
@@ -99,35 +99,35 @@ func (c *Console) warningsPage(v *visit) error {
 			page.Rows = append(page.Rows, v.warningRow(warning))
 		}
 	}
-	return v.show(status, "warnings.html", "Warnings", address("warnings", v.URL.Query()), page)
+	return v.show(status, "warnings.html", "Warnings", pageURL("warnings", v.URL.Query()), page)
 }
 
-func (c *Console) warningsSheet(v *visit) error {
+func (c *Console) warningsCSV(v *visit) error {
 	list, _, err := c.warnings(v)
 	if err != nil {
 		return err
 	}
-	return v.sendSheet("warnings", fields.Warning.Sheet(list, v.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
+	return v.sendCSV("warnings", fields.Warning.Sheet(list, v.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
 }
 
 // sendWarningView is the form for a new warning.
 type sendWarningView struct {
 	Fields []field
 	Orders string
-	Fault  *fault
+	Fault  *errorView
 }
 
 func (c *Console) sendWarningPage(v *visit) error { return c.showSendWarning(v, v.URL.Query(), nil) }
 
-func (c *Console) showSendWarning(v *visit, values url.Values, fault error) error {
+func (c *Console) showSendWarning(v *visit, values url.Values, formErr error) error {
 	partners, err := v.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &sendWarningView{Orders: values.Get("orders"), Fault: v.faultOf(fault), Fields: formOf(v.locale, fields.WarningRequestForm, values, partners)}
+	page := &sendWarningView{Orders: values.Get("orders"), Fault: v.explainError(formErr), Fields: formOf(v.locale, fields.WarningRequestForm, values, partners)}
 	status := http.StatusOK
-	if fault != nil {
-		status = statusOf(fault)
+	if formErr != nil {
+		status = httpStatus(formErr)
 	}
 	return v.show(status, "warningsend.html", "Warn a partner", "warnings/send", page)
 }
@@ -142,7 +142,7 @@ func (c *Console) sendWarning(v *visit) error {
 			request.Orders = append(request.Orders, order)
 		}
 	}
-	err := v.readPartner(v.PostForm)
+	err := v.resolvePartner(v.PostForm)
 	if err == nil {
 		err = fields.WarningRequestForm.Read(request, v.PostForm)
 	}
