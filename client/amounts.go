@@ -19,14 +19,14 @@ import (
 type Amounts string
 
 const (
-	// AmountsFen are in minor units, like the amounts in rules and at nodes.
+	// AmountsFen means minor units, such as fen or cents. Rules and nodes use this unit.
 	AmountsFen Amounts = "fen"
-	// AmountsYuan are in the main unit of the currency, such as yuan. It has 100 minor units.
+	// AmountsYuan means major units, such as yuan, each worth 100 minor units.
 	AmountsYuan Amounts = "yuan"
 )
 
-// ParseAmounts reads the name of a unit. If the name is empty, amounts are read as minor units. An
-// amount with decimals is then refused, because 12500.00 may be in either unit.
+// ParseAmounts parses the name of a unit. An empty name means minor units, but rejects amounts with
+// decimals, because 12500.00 could be in either unit.
 func ParseAmounts(name string) (Amounts, error) {
 	switch a := Amounts(name); a {
 	case "", AmountsFen, AmountsYuan:
@@ -35,11 +35,10 @@ func ParseAmounts(name string) (Amounts, error) {
 	return "", bilingual.Errorf("没有 %q 这种单位，请使用 yuan 或 fen", "amounts: %q is not known; use yuan or fen", name)
 }
 
-// errNoUnit is the error for an amount that does not look like minor units, if the caller has named
-// no unit.
+// errNoUnit is returned if no unit was specified and an amount does not look like minor units.
 var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单位，请使用 --amounts yuan 或 --amounts fen", "so it may be in yuan or in fen; say --amounts yuan or --amounts fen")
 
-// parseMinor reads an amount as minor units.
+// parseMinor parses an amount in unit a and returns it in minor units.
 func (a Amounts) parseMinor(text string) (int64, error) {
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
 	number := strings.TrimSpace(strings.TrimRight(strings.TrimLeft(normalised, "¥$€£ "), "元 "))
@@ -87,7 +86,7 @@ var (
 	amountWithExponent = regexp.MustCompile(`^[0-9.,]+[eE][+-]?[0-9]+$`)
 )
 
-// explainInvalid returns an error with the reason why a text is not an amount in this unit, and with the right form.
+// explainInvalid returns an error that says why number is not a valid amount, and how to fix it.
 func (a Amounts) explainInvalid(number string) error {
 	_, decimals, _ := strings.Cut(number, ".")
 	switch {
@@ -105,22 +104,21 @@ func (a Amounts) explainInvalid(number string) error {
 
 const useAmountDecimal = "give it as amount_decimal, which takes amounts of any currency as they are written"
 
-// validateCurrency refuses amounts in yuan if the main unit of the payment's currency does not have 100 minor
-// units.
+// validateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
 func (a Amounts) validateCurrency(p *apiv1.Payment) error {
 	if a != AmountsYuan || p.GetAmount() == 0 || p.Currency == "" {
 		return nil
 	}
-	if decimals, known := risk.Decimals(p.Currency); known && decimals != 2 { // the node refuses an unknown currency
+	if decimals, ok := risk.Decimals(p.Currency); ok && decimals != 2 { // the node refuses an unknown currency
 		return bilingual.Errorf("金额：%s 有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写",
 			"amount: %s has %d decimals, and yuan have 2; %s", p.Currency, decimals, useAmountDecimal)
 	}
 	return nil
 }
 
-// withAmountUnit returns a checker that reads the amounts of a file in the unit that the header
-// names. If neither the caller nor the header names a unit, and an amount in the first records may
-// be in yuan or in fen, it refuses the file.
+// withAmountUnit returns a copy of c that uses the unit declared by the file, unless the caller
+// specified one. If there is no unit and the first rows contain an ambiguous amount, it returns an
+// error.
 func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 	checker := *c
 	rows.SetDefaultUnit(string(c.Template.Amounts))
@@ -131,18 +129,19 @@ func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 		return &checker, nil
 	}
 	for _, row := range rows.Ahead() {
-		if err := findUnclearAmount(rows.Columns, &row); err != nil {
+		if err := findAmbiguousAmount(rows.Columns, &row); err != nil {
 			return nil, err
 		}
 	}
 	return &checker, nil
 }
 
-// AmountsAreClear reads a file to its end. It returns an error if no unit is known for the amounts,
-// and one of them may be in yuan or in fen. One amount with decimals is enough, because the whole
-// amounts beside it may then be in yuan, too. If a file can be read twice, call AmountsAreClear
-// before [Checker.Run]: Run finds such an amount only after it has read the earlier amounts as
-// minor units.
+// AmountsAreClear reads the whole file and returns an error if the unit is unknown and any amount
+// is ambiguous. A single amount with decimals is enough, because it suggests that the integer
+// amounts are in yuan too.
+//
+// If the file can be read twice, call AmountsAreClear before [Checker.Run]. Run only notices an
+// ambiguous amount after it has treated the earlier amounts as minor units.
 func (c *Checker) AmountsAreClear(rows *RowReader) error {
 	rows.SetDefaultUnit(string(c.Template.Amounts))
 	if rows.InYuan() || !c.Template.lacksUnit(rows) {
@@ -156,19 +155,19 @@ func (c *Checker) AmountsAreClear(rows *RowReader) error {
 		if err != nil {
 			return nil // Run returns the same error
 		}
-		if err := findUnclearAmount(rows.Columns, &row); err != nil {
+		if err := findAmbiguousAmount(rows.Columns, &row); err != nil {
 			return err
 		}
 	}
 }
 
-// lacksUnit reports whether a file has amounts whose unit was not set in the question.
+// lacksUnit reports whether the file has an amount column and q specifies no unit.
 func (q *Question) lacksUnit(rows *RowReader) bool {
 	return q.Amounts == "" && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "amount" })
 }
 
-// findUnclearAmount returns an error if the row has an amount that may be in yuan or in fen.
-func findUnclearAmount(columns []Column, row *Row) error {
+// findAmbiguousAmount returns an error if an amount in the row could be in either yuan or fen.
+func findAmbiguousAmount(columns []Column, row *Row) error {
 	for i := range row.Cells {
 		if columns[i].Field != "amount" || strings.Trim(row.Cells[i], "0123456789") == "" {
 			continue
@@ -180,8 +179,8 @@ func findUnclearAmount(columns []Column, row *Row) error {
 	return nil
 }
 
-// lateUnitError returns the error for an unclear amount that was found after earlier amounts were
-// read as minor units.
+// lateUnitError warns that earlier rows were already read as minor units when an ambiguous amount
+// turned up.
 func lateUnitError(line int, err error) error {
 	return bilingual.Errorf("第 %d 行：%v；此前各行的金额按分读取，结果可能有误", "line %d: %w; the amounts before this line were read as fen, so the answers for them may be wrong", line, err)
 }

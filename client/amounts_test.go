@@ -77,8 +77,8 @@ func TestYuanNeedCurrencyWithTwoDecimals(t *testing.T) {
 	}
 }
 
-// A spreadsheet drops .00. So if one amount has decimals, the whole amounts of the file may also be
-// in yuan.
+// Spreadsheets drop a trailing .00. So if one amount has decimals, the integer amounts may be in
+// yuan too.
 func TestAmountWithoutUnitStopsRun(t *testing.T) {
 	p := newPKI(t)
 	c := dialNode(t, p, p.startNode(t, nil).address, "")
@@ -89,7 +89,7 @@ func TestAmountWithoutUnitStopsRun(t *testing.T) {
 	wholeAmounts := strings.Repeat("d,600,CNY\n", 3000)
 	o := client.RowOptions{Format: client.FormatCSV}
 	const unitError = `amount: "12.5" has decimals, so it may be in yuan or in fen; say --amounts yuan`
-	for name, f := range map[string]struct {
+	for name, test := range map[string]struct {
 		text    string
 		answers int // number of answers before the run stops
 		want    string
@@ -100,28 +100,28 @@ func TestAmountWithoutUnitStopsRun(t *testing.T) {
 		"amounts in yuan":            {"device,金额(元),currency\n" + wholeAmounts + "d,12.5,CNY\n", 3001, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answers, err := runChecker(t, &client.Checker{Client: c}, f.text, o)
-			if len(answers) != f.answers || (err == nil) != (f.want == "") || err != nil && !strings.HasPrefix(err.Error(), f.want) {
+			answers, err := runChecker(t, &client.Checker{Client: c}, test.text, o)
+			if len(answers) != test.answers || (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 				t.Errorf("%d answers, %v", len(answers), err)
 			}
-			if warns := err != nil && strings.Contains(err.Error(), "the amounts before this line were read as fen"); warns != (err != nil && f.answers > 0) {
-				t.Errorf("the error must warn that earlier answers may be wrong only if there are any: %v", err)
+			if warns := err != nil && strings.Contains(err.Error(), "the amounts before this line were read as fen"); warns != (err != nil && test.answers > 0) {
+				t.Errorf("got error %v; want a warning about earlier answers only if there were any", err)
 			}
 			open := func() *client.RowReader {
-				rows, err := client.NewRowReader(strings.NewReader(f.text), client.QuestionRows(o))
+				rows, err := client.NewRowReader(strings.NewReader(test.text), client.QuestionRows(o))
 				if err != nil {
 					t.Fatal(err)
 				}
 				return rows
 			}
-			if err := (&client.Checker{}).AmountsAreClear(open()); (err == nil) != (f.want == "") || err != nil && !strings.HasPrefix(err.Error(), f.want) {
+			if err := (&client.Checker{}).AmountsAreClear(open()); (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 				t.Errorf("AmountsAreClear: %v", err)
 			}
 			offline := &client.Checker{Answer: func(client.Answer) error { return nil }}
 			count, err := offline.RunOffline(t.Context(), open(), keys, func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 				return &apiv1.CheckResponse{Advice: "allow"}, nil
 			})
-			if count != f.answers || (err == nil) != (f.want == "") || err != nil && !strings.HasPrefix(err.Error(), f.want) {
+			if count != test.answers || (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 				t.Errorf("offline: %d answers, %v", count, err)
 			}
 		})

@@ -10,22 +10,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An exception is an institution's own advice about an identifier. Nodes of other institutions do
-// not have it. So the client applies the exceptions of its own institution to the answers of such
-// nodes. It uses the same rules as the institution's own nodes; see package check.
+// An exception is an institution's private override of the advice for one identifier. Only the
+// institution's own nodes know its exceptions. When the client fails over to another institution's
+// node, it applies them to the answer itself, following the same rules as package check.
 
-// reasonUnknownExceptions is the reason that the client adds to an answer if it could not apply the exceptions.
+// reasonUnknownExceptions marks an answer to which the exceptions could not be applied.
 const reasonUnknownExceptions = "exceptions_unknown"
 
-// coverMillis is one hour, as in package check. An exception covers the listings that existed when
-// it was last changed. If the ledger leaf of the exception is unknown, it covers listings that were
-// reported up to an hour after this change.
+// coverMillis is the grace period that [ownException.covers] allows when it has to compare
+// timestamps. It must match package check.
 const coverMillis = int64(time.Hour / time.Millisecond)
 
-// applyOwnExceptions applies the exceptions of the own institution to an answer from another institution's node.
-// The node's certificate or the answer itself shows that the node belongs to another institution.
-func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, l *lane) error {
-	institution := l.foreign.Load()
+// applyOwnExceptions applies our exceptions if the answer came from another institution, as shown
+// by the node's certificate or by the answer itself.
+func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, stream *lane) error {
+	institution := stream.foreign.Load()
 	name := ""
 	switch {
 	case institution != nil:
@@ -33,35 +32,34 @@ func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, l *lane) 
 	case answer.OtherInstitution == nil:
 		return nil
 	}
-	e := exceptionApplier{exceptions: s.asker.exceptions.Load(), errorAdvice: s.asker.cfg.NoAnswer, question: s.question, keys: s.keys, buffer: s.call.buffer}
-	err := e.apply(answer, name)
-	s.call.buffer = e.buffer
+	applier := exceptionApplier{exceptions: s.asker.exceptions.Load(), errorAdvice: s.asker.cfg.NoAnswer, question: s.question, keys: s.keys, buffer: s.call.buffer}
+	err := applier.apply(answer, name)
+	s.call.buffer = applier.buffer
 	return err
 }
 
-// exceptionApplier applies the exceptions of the own institution to the answer to one question.
+// exceptionApplier applies our institution's exceptions to one answer.
 type exceptionApplier struct {
-	exceptions  *ownExceptions // nil until the client has copied them
+	exceptions  *ownExceptions // nil until the first download
 	errorAdvice risk.Advice    // AskerConfig.NoAnswer; zero if not set
 	question    *Question
-	keys        *Keyring // the keys that made the tokens of the question
+	keys        *Keyring // the keys that the question was hashed with
 	buffer      []risk.Asked
 }
 
-// apply changes the answer of another institution's node in the same way as a node of the own
-// institution would have changed it.
+// apply adjusts another institution's answer to match what our own node would have returned.
 func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
 	defer foldCases(answer)
 	if answer.OtherInstitution == nil {
-		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // nodes of the first release do not set it
+		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // first-release nodes leave it unset
 	}
 	exceptions := s.exceptions
 	if exceptions == nil {
 		return s.raiseToErrorAdvice(answer, reasonUnknownExceptions, "this institution's own exceptions are not known yet", "本机构自定义例外尚未获知")
 	}
 	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
-		// The answering node has applied an exception of its own institution. This may have removed
-		// listings from the answer, and the client cannot restore them.
+		// The other institution applied one of its own exceptions. That may have removed listings
+		// from the answer, and we cannot restore them.
 		return s.raiseToErrorAdvice(answer, reasonUnknownExceptions, "an exception of that institution may have hidden listings", "该机构的自定义例外替代了名单信息")
 	}
 	advice, err := risk.ParseAdvice(answer.Advice)
@@ -70,7 +68,7 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	}
 	now := wallclock.Now().UnixMilli()
 	var newReasons []*apiv1.Reason
-	var replacedSubjects []int32 // indexes of subjects whose exception replaces their listings
+	var replacedSubjects []int32 // subjects whose listings are overridden
 	for i := range s.question.subjects {
 		subject := &s.question.subjects[i]
 		if subject.unread != "" {
@@ -78,16 +76,16 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 		}
 		s.buffer = s.keys.checkTokens(subject.subject, s.buffer)
 		for j := range s.buffer {
-			asked := &s.buffer[j]
-			e := exceptions.find(asked, now)
+			lookup := &s.buffer[j]
+			exception := exceptions.find(lookup, now)
 			switch {
-			case e == nil, e.reporter != "" && !e.hasCurrentListing(answer, asked, int32(i)):
+			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
 				continue
-			case e.reporter == "" && !hasHardListing(answer, int32(i)) && !slices.Contains(replacedSubjects, int32(i)):
+			case exception.reporter == "" && !hasAuthorityListing(answer, int32(i)) && !slices.Contains(replacedSubjects, int32(i)):
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
-			newReasons = append(newReasons, e.reason(int32(i)))
-			advice = max(advice, e.advice)
+			newReasons = append(newReasons, exception.reason(int32(i)))
+			advice = max(advice, exception.advice)
 		}
 	}
 	answer.Reasons = append(answer.Reasons, newReasons...)
@@ -98,8 +96,8 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	return nil
 }
 
-// raiseToErrorAdvice handles an answer to which an exception could not be applied. It raises the
-// advice at least to the advice that is configured for errors, and adds the reason.
+// raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
+// least as strict as the advice configured for errors, and appends a reason.
 func (s *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
 	advice, err := risk.ParseAdvice(answer.Advice)
 	if err != nil {
@@ -128,9 +126,10 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
 }
 
-// hasCurrentListing reports whether the listing for which the exception was set is still current. A node of the first
-// release returns only listings in force, and not their tokens.
-func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, asked *risk.Asked, subject int32) bool {
+// hasCurrentListing reports whether the listing that the exception is tied to still exists.
+// First-release nodes leave OnError empty and report no standing listings, so the answer's reasons
+// are searched instead.
+func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.Asked, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
 			id, err := risk.ParseItemID(r.Listing)
@@ -138,12 +137,13 @@ func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, asked *ris
 		})
 	}
 	return slices.ContainsFunc(answer.OtherInstitution.Standing, func(l *apiv1.StandingListing) bool {
-		return string(l.Token) == string(asked.Token[:]) && l.Reporter == e.reporter && e.covers(l.ReportedAtLeaf, l.ReportedAtMs)
+		return string(l.Token) == string(lookup.Token[:]) && l.Reporter == e.reporter && e.covers(l.ReportedAtLeaf, l.ReportedAtMs)
 	})
 }
 
-// covers reports whether a listing is so old that the exception covers it. Package check has the
-// same rule.
+// covers reports whether a listing already existed when the exception was last changed. It compares
+// ledger positions if the exception has one, and timestamps otherwise. Package check uses the same
+// rule.
 func (e *ownException) covers(leaf uint64, reportedAt int64) bool {
 	if e.leaf == 0 {
 		return reportedAt <= e.changedMs+coverMillis
@@ -151,19 +151,19 @@ func (e *ownException) covers(leaf uint64, reportedAt int64) bool {
 	return leaf <= e.leaf
 }
 
-// hasHardListing reports whether the listing of an authority can deny a check of the subject. No
-// exception replaces such a listing.
-func hasHardListing(answer *apiv1.CheckResponse, subject int32) bool {
+// hasAuthorityListing reports whether an authority has listed the subject with the power to deny
+// payments. Exceptions never override such a listing.
+func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 	return slices.ContainsFunc(answer.Weights, func(w *apiv1.Weight) bool {
 		return w.Subject == subject && w.Authority && w.AtMost == risk.Deny.String()
 	})
 }
 
-// replaceListings removes the effect of the listings of some subjects from an answer. The advice of
-// a listing itself can be removed in any case. Its effect on the rules can be removed only if no
-// other subject is listed, because the answer contains the results of the rules only for a check
-// without any listing. If another subject is listed, the results of the rules stay, so the advice
-// may be stricter than the advice of an own node.
+// replaceListings removes the effect of the given subjects' listings from an answer.
+//
+// A listing's own advice can always be removed. Its effect on rules is harder, because the answer
+// only includes alternative rule results for the case that nothing is listed. If another subject is
+// listed too, the rule results are kept, and the advice may be stricter than our own node's.
 func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {
@@ -191,7 +191,8 @@ func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
 	return nil
 }
 
-// isRuleReason reports whether a reason comes from a rule, and not from a listing, the question or the node itself.
+// isRuleReason reports whether a reason comes from a rule rather than from a listing, the input or
+// the node's state.
 func isRuleReason(r *apiv1.Reason) bool {
 	switch r.Rule {
 	case "", risk.ReasonStale, risk.ReasonDamage, risk.ReasonProtected, risk.ReasonOverride, risk.ReasonInput:

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// A node that has just started returns stale answers. The client returns them if the institution
-// has no other node, or if its other nodes do not answer.
+// A node that has just started returns stale answers. The client accepts them if no other node of
+// the institution responds.
 func TestStaleAnswerOfStartingNodeIsReturned(t *testing.T) {
 	for name, otherNodes := range map[string]int{"the institution has one node": 0, "the other node is down": 1} {
 		t.Run(name, func(t *testing.T) {
@@ -19,18 +19,18 @@ func TestStaleAnswerOfStartingNodeIsReturned(t *testing.T) {
 				if otherNodes > 0 {
 					fake.net.Dark(host(1), true)
 				}
-				began := time.Now()
+				start := time.Now()
 				answer, err := a.Check(t.Context(), deviceQuestion(t, "good"))
-				if err != nil || answer.Advice != "step_up" || !answer.Stale || time.Since(began) > time.Second {
-					t.Errorf("got %v (%v) after %v", answer, err, time.Since(began))
+				if err != nil || answer.Advice != "step_up" || !answer.Stale || time.Since(start) > time.Second {
+					t.Errorf("got %v (%v) after %v", answer, err, time.Since(start))
 				}
 			})
 		})
 	}
 }
 
-// A node of another institution replaces an own node that is down. It does not replace an own node
-// that answers, even if the answer is stale.
+// The client fails over to another institution only if its own node is down. A stale answer is not
+// enough.
 func TestForeignNodeIsNotAskedWhileOwnNodeStarts(t *testing.T) {
 	runWithForeignNode(t, func(t *testing.T, fake *fakeNodes) {
 		fake.nodes[0].setBeforeAnswer(nil)

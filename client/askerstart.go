@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// start connects to a node. If no node answers, start returns, and keeps trying in the background.
+// start connects to a node. If none responds, it returns nil and keeps retrying in the background.
 func (a *Asker) start(ctx context.Context) error {
 	err := a.connect(ctx)
 	if err == nil || !unanswered(err) || errors.Is(ctx.Err(), context.Canceled) {
@@ -30,15 +30,14 @@ func (a *Asker) start(ctx context.Context) error {
 	return nil
 }
 
-// connect fetches the token keys, with which identifiers become tokens, and the records of the nodes, and opens the
-// streams.
+// connect fetches the node list and the keys for hashing identifiers, and opens the streams.
 func (a *Asker) connect(ctx context.Context) error {
 	keys, network, err := a.fetchKeysAndNodes(ctx)
 	if err != nil {
 		return err
 	}
-	addresses, allowed, exceptions := a.client.nodesToAsk(network, a.cfg)
-	nodes, err := a.dial(addresses, allowed)
+	addresses, allowedInstitutions, exceptions := a.client.nodesToAsk(network, a.cfg)
+	nodes, err := a.dial(addresses, allowedInstitutions)
 	if err != nil {
 		return err
 	}
@@ -57,8 +56,8 @@ func (a *Asker) connect(ctx context.Context) error {
 	return nil
 }
 
-// fetchKeysAndNodes fetches the token keys and the network's records from a node of the own institution. The
-// network is nil if the client asks only one node.
+// fetchKeysAndNodes fetches the hashing keys and the node list from one of our own nodes. network
+// is nil if the client is pinned to a single node.
 func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *apiv1.NetworkResponse, err error) {
 	err = a.askOwn(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		if keys, err = fetchKeyring(ctx, conn); err != nil || a.client.pinned {
@@ -70,8 +69,8 @@ func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *
 	return keys, network, err
 }
 
-// askOwn calls the client's own node. If this node does not answer, askOwn calls the other nodes of
-// the institution. If no node answers, it returns the error of the first node.
+// askOwn tries call on each of our institution's nodes until one responds. On failure it returns
+// the first node's error.
 func (a *Asker) askOwn(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
 	for _, node := range a.client.trustedNodes(a.ownAddresses) {
 		attemptCtx, cancel := context.WithTimeout(ctx, patience)
@@ -91,15 +90,14 @@ func (a *Asker) askOwn(ctx context.Context, call func(context.Context, grpc.Clie
 	return firstErr
 }
 
-// trustedNodes returns clients for the nodes whose keys and records are trusted. These are the
-// client's own node, and nodes at further addresses that show a certificate of the own institution.
-// If the caller has named a node, this node replaces the further addresses.
-func (c *Client) trustedNodes(further []string) []*Client {
+// trustedNodes returns clients for the nodes that we accept keys and node lists from: the profile's
+// node, followed by otherAddresses. A pinned endpoint replaces otherAddresses.
+func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 	nodes := []*Client{c.homeClient()}
 	if c.pinned {
-		further = []string{c.Endpoint()}
+		otherAddresses = []string{c.Endpoint()}
 	}
-	for _, address := range further {
+	for _, address := range otherAddresses {
 		if c.institution() != "" && address != c.profile.Endpoint {
 			nodes = append(nodes, c.ownNodeClient(address))
 		}
@@ -107,8 +105,7 @@ func (c *Client) trustedNodes(further []string) []*Client {
 	return nodes
 }
 
-// ownNodeClient returns a client for the node at an address. The node has to show a certificate of
-// the own institution.
+// ownNodeClient returns a client for address that requires a certificate of our institution.
 func (c *Client) ownNodeClient(address string) *Client {
 	ownNode := c.homeClient()
 	ownNode.useOnlyNode(address)
@@ -116,8 +113,8 @@ func (c *Client) ownNodeClient(address string) *Client {
 	return ownNode
 }
 
-// dial prepares the lanes, which are streams to the nodes. The first address is the client's own node.
-func (a *Asker) dial(addresses, allowed []string) (nodes []*askedNode, err error) {
+// dial creates the lanes (gRPC streams) to each node. The first address is the profile's node.
+func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNode, err error) {
 	for i, address := range addresses {
 		node := &askedNode{address: address, index: i}
 		nodes = append(nodes, node)
@@ -126,9 +123,9 @@ func (a *Asker) dial(addresses, allowed []string) (nodes []*askedNode, err error
 			switch {
 			case i == 0: // the client's own node is trusted
 			case a.cfg.OtherInstitutions:
-				config = acceptAndRecordOthers(config, allowed, &l.foreign)
+				config = acceptAndRecordOthers(config, allowedInstitutions, &l.foreign)
 			default:
-				config = acceptInstitutions(config, allowed)
+				config = acceptInstitutions(config, allowedInstitutions)
 			}
 			if l.conn, err = a.client.dialNode(address, config); err != nil {
 				closeLanes(nodes)
@@ -148,11 +145,11 @@ func closeLanes(nodes []*askedNode) {
 	}
 }
 
-// Await returns as soon as the Asker can reach a node. If the context ends first, the error has the reason, such as a
-// node that is down or a wrong certificate.
+// Await blocks until the Asker can reach a node. If ctx expires first, the error explains why, for
+// example that a node is down or a certificate is wrong.
 func (a *Asker) Await(ctx context.Context) error {
 	for {
-		changed := *a.changed.Load() // loaded before the test, so that no change is missed
+		changed := *a.changed.Load() // load first, so that no change is missed
 		if a.canReachNode() {
 			return nil
 		}
@@ -205,8 +202,7 @@ func loadError(err *error) error {
 	return *err
 }
 
-// waitForKeys waits until the token keys have been fetched, because a check needs them to make
-// tokens.
+// waitForKeys blocks until the keys for hashing identifiers have been fetched.
 func (s *pendingCheck) waitForKeys(ctx context.Context) error {
 	for {
 		changed := *s.asker.changed.Load()
@@ -226,7 +222,7 @@ func (s *pendingCheck) waitForKeys(ctx context.Context) error {
 	}
 }
 
-// validateNodes refuses invalid addresses. Otherwise a check would wait for an answer from them.
+// validateNodes rejects malformed addresses up front, so that checks do not wait for them.
 func (c *AskerConfig) validateNodes() error {
 	for _, address := range c.Nodes {
 		if _, _, err := net.SplitHostPort(address); err != nil {

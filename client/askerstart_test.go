@@ -25,7 +25,7 @@ func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 			oneSecond, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if err := a.Await(oneSecond); err == nil || !strings.Contains(err.Error(), "token key: ") {
-				t.Errorf("Await returns although the node is down: %v", err)
+				t.Errorf("Await with the node down: got %v, want a token key error", err)
 			}
 			fake.net.Dark(host(0), false)
 			if err := a.Await(t.Context()); err != nil {
@@ -44,7 +44,7 @@ func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 			got := checkTimed(t.Context(), a, deviceQuestion(t, "bad"))
 			got.expect(t, "deny", codes.OK, got.took)
 			if foreignNode.answered() != 0 || secondNode.answered() != 1 {
-				t.Errorf("the node of another institution was asked %d times, the second own node %d", foreignNode.answered(), secondNode.answered())
+				t.Errorf("the node of another institution was asked %d times, our second node %d; want 0 and 1", foreignNode.answered(), secondNode.answered())
 			}
 		})
 	})

@@ -10,18 +10,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxComplaintAuditors is the largest number of auditors for which the words of a complaint are encrypted. Words have
-// at most [MaxReaders] readers, and three of them are the hub, the reporter and the filer.
+// MaxComplaintAuditors limits how many auditors can decrypt a complaint. Of the [MaxReaders] slots,
+// three are reserved for the hub, the institution that reported the listing, and the institution
+// that filed the complaint.
 const MaxComplaintAuditors = MaxReaders - 3
 
-// institutionsNode returns the institutions of the network. [Client] implements institutionsNode.
+// institutionsNode is the part of [Client] that lists the network's institutions.
 type institutionsNode interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 }
 
-// complaintAuditors returns the reporting ids of the auditors that read complaints: live auditors with a sealing key.
-// If there are too many, it returns the ones that were admitted first, so the hub cannot displace an auditor by
-// admitting others.
+// complaintAuditors returns the IDs of the live auditors that have an encryption key. If there are
+// too many, the earliest admitted are chosen, so that the hub cannot displace an auditor by
+// admitting new ones.
 func complaintAuditors(institutions []*apiv1.Institution, keys map[string][]byte) (auditors []string) {
 	for _, institution := range inOrderOfAdmission(institutions) {
 		isLiveAuditor := institution.Role == risk.RoleAuditor.String() && institution.Stage == risk.StageLive.String()
@@ -38,8 +39,8 @@ func inOrderOfAdmission(institutions []*apiv1.Institution) []*apiv1.Institution 
 	})
 }
 
-// withAuditors adds the auditors to the readers of words, as far as there is space. It adds none if no other reader
-// has a key, because words that only an auditor can read would never be answered.
+// withAuditors appends auditors to readers, up to MaxReaders. It adds none if no other reader has a
+// key, because nobody would respond to a text that only auditors can read.
 func (s *Sealer) withAuditors(readers []string) []string {
 	hasKey := map[string]bool{}
 	for _, reader := range readers {

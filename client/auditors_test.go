@@ -22,7 +22,7 @@ func TestFirstLiveAuditorsWithAKeyReadComplaints(t *testing.T) {
 	}
 }
 
-func TestAuditorsReadWordsBesideAllOtherReaders(t *testing.T) {
+func TestAuditorsAreAddedAfterOtherReaders(t *testing.T) {
 	profiles, s := map[string]*Profile{}, &Sealer{Hub: "hub", Own: "filer", Auditors: []string{"first", "second"}, keys: map[string][]byte{}}
 	for _, name := range []string{"hub", "filer", "reporter", "first", "second", "cosigner"} {
 		profiles[name], s.keys[name] = newReader(t)
@@ -30,15 +30,15 @@ func TestAuditorsReadWordsBesideAllOtherReaders(t *testing.T) {
 	for _, c := range []struct{ readers, excluded []string }{
 		{[]string{"reporter"}, []string{"cosigner"}},
 		{[]string{"reporter", "first"}, []string{"cosigner"}},
-		{[]string{"reporter", "cosigner"}, []string{"second"}}, // there is no space for a sixth reader
+		{[]string{"reporter", "cosigner"}, []string{"second"}}, // no slot for a sixth reader
 	} {
-		body, without, err := s.Seal(Words{Text: "two victims"}, c.readers...)
-		if err != nil || len(without) > 0 {
-			t.Fatalf("%q: without %q, %v", c.readers, without, err)
+		body, keyless, err := s.Seal(Words{Text: "two victims"}, c.readers...)
+		if err != nil || len(keyless) > 0 {
+			t.Fatalf("%q: without %q, %v", c.readers, keyless, err)
 		}
 		for name, profile := range profiles {
 			if _, err := profile.OpenWords(body.Data); (err != nil) != slices.Contains(c.excluded, name) {
-				t.Errorf("for %q, %s opens the words with %v", c.readers, name, err)
+				t.Errorf("for %q, decrypting as %s returned %v", c.readers, name, err)
 			}
 		}
 	}

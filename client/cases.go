@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// If a record has several identifiers, its report makes one case: a listing for each identifier.
-// The listings of a case end together; see package risk.
+// A record with several identifiers is reported as a case: a group of listings (blacklist entries),
+// one per identifier, that end together. See package risk.
 
-// CasesProtocol is the first protocol with cases.
+// CasesProtocol is the first protocol version that supports cases.
 const CasesProtocol = 3
 
-// SourcesProtocol is the first protocol in which an own listing records the list from which it was
-// imported.
+// SourcesProtocol is the first protocol version in which a listing records the list that it was
+// imported from.
 const SourcesProtocol = 3
 
 var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留一个，或请清算机构将网络协议升级到 3，此后按一个案件处理",
@@ -27,30 +27,29 @@ var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留�
 
 var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "the record names no identifier: the columns that are mapped to kinds are all empty; give one a value")
 
-// identifier is one of the identifiers of a record.
 type identifier struct {
 	kind  risk.Kind
 	value string
 }
 
-// subjects returns the identifiers of a record in normal form, without repetitions.
+// subjects returns the normalised, distinct identifiers of a record.
 func (r *Report) subjects() ([]token.Subject, error) {
 	identifiers := append([]identifier{{kind: r.Kind, value: r.Value}}, r.others...)
-	hasWallet := slices.ContainsFunc(identifiers, func(n identifier) bool { return n.kind == risk.KindWallet })
+	hasWallet := slices.ContainsFunc(identifiers, func(id identifier) bool { return id.kind == risk.KindWallet })
 	var subjects []token.Subject
-	for _, n := range identifiers {
+	for _, id := range identifiers {
 		single := *r
-		if single.Kind, single.Value = n.kind, n.value; hasWallet && n.kind != risk.KindWallet {
+		if single.Kind, single.Value = id.kind, id.value; hasWallet && id.kind != risk.KindWallet {
 			single.chain = "" // the chain belongs to the wallet
 		}
 		s, err := single.subject()
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(subjects, func(o token.Subject) bool { return o.Kind == s.Kind && o.Value == s.Value }) {
+		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind && other.Value == s.Value }) {
 			continue
 		}
-		if slices.ContainsFunc(subjects, func(o token.Subject) bool { return o.Kind == s.Kind }) {
+		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind }) {
 			return nil, bilingual.Errorf("%s：该行有两个，每个案件每种标识只能有一个，请将另一个单独报送",
 				"%s: the record names two; a case has one identifier of each kind, so put the other into a record of its own", s.Kind)
 		}
@@ -59,7 +58,7 @@ func (r *Report) subjects() ([]token.Subject, error) {
 	return subjects, nil
 }
 
-// casePart is the part of a case that belongs to one identifier.
+// casePart is the data for one identifier of a case.
 type casePart struct {
 	subject token.Subject
 	token   risk.Asked
@@ -101,7 +100,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 			return run.reject(row, err)
 		}
 	}
-	if err := run.makeCase(report, parts); err != nil {
+	if err := run.buildCase(report, parts); err != nil {
 		if subjectErr, ok := errors.AsType[*exportError](err); ok {
 			return subjectErr.error
 		}
@@ -118,12 +117,12 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	return nil
 }
 
-// exportError is a failure to read ended listings. It ends the import.
+// exportError is a failure to fetch ended listings. It aborts the import.
 type exportError struct{ error }
 
-// makeCase makes the items of a case and their bodies. It returns errStale if the record comes from
+// buildCase fills in the item and body of each part. It returns errStale if the record comes from
 // an outdated copy of the list and all its listings have ended.
-func (run *importRun) makeCase(report *Report, parts []casePart) (err error) {
+func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 	for i := range parts {
 		p := &parts[i]
 		if p.item, p.body, err = run.makeListing(report, p.subject, p.token); err != nil {
@@ -147,18 +146,18 @@ func (run *importRun) makeCase(report *Report, parts []casePart) (err error) {
 	return errStale
 }
 
-// recordCase records that the file names all subjects of a case. It reports whether earlier records
-// of the file have named all of them.
+// recordCase marks the subjects of a case as seen in the file. It reports whether all of them were
+// seen before.
 func (run *importRun) recordCase(report *Report, parts []casePart) (isRepeated bool) {
 	if run.subjects == nil {
 		return false
 	}
 	isRepeated = true
-	before := run.subjects.count
+	countBefore := run.subjects.count
 	for i := range parts {
 		isRepeated = run.recordSubject(report, parts[i].subject, parts[i].token) && isRepeated
 	}
-	run.subjects.count = min(run.subjects.count, before+1) // current listings are counted by case, too
+	run.subjects.count = min(run.subjects.count, countBefore+1) // a case counts as one record
 	return isRepeated
 }
 
@@ -179,17 +178,17 @@ func (run *importRun) enqueueCase(row Row, parts []casePart) error {
 	return nil
 }
 
-// outcomesByRecord returns one outcome (the network's result) for each record of a command. The outcomes of a case
-// are merged into one.
+// outcomesByRecord returns one outcome per record of the command, merging the outcomes within each
+// case.
 func (s *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Row, records []*apiv1.Outcome) {
-	if !slices.ContainsFunc(s.items, isFurtherItem) {
+	if !slices.ContainsFunc(s.items, continuesCase) {
 		return s.lines, outcomes
 	}
-	for from := 0; from < len(s.items); {
-		to := reportEnd(s.items, from)
-		merged := outcomes[from]
-		suspended := slices.ContainsFunc(outcomes[from:to], (*apiv1.Outcome).GetSuspended)
-		for _, o := range outcomes[from+1 : to] {
+	for start := 0; start < len(s.items); {
+		end := reportEnd(s.items, start)
+		merged := outcomes[start]
+		suspended := slices.ContainsFunc(outcomes[start:end], (*apiv1.Outcome).GetSuspended)
+		for _, o := range outcomes[start+1 : end] {
 			switch {
 			case o.Status == merged.Status || o.Status == risk.Unchanged.String():
 			case merged.Status == risk.Unchanged.String():
@@ -201,33 +200,33 @@ func (s *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Ro
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		lines, records = append(lines, s.lines[from]), append(records, merged)
-		from = to
+		lines, records = append(lines, s.lines[start]), append(records, merged)
+		start = end
 	}
 	return lines, records
 }
 
-func isFurtherItem(it risk.Item) bool { return it.Op == risk.ItemAlso }
+func continuesCase(item risk.Item) bool { return item.Op == risk.ItemAlso }
 
-// reportEnd returns the index after the last item of the report that begins at the index from.
-func reportEnd(items []risk.Item, from int) int {
-	to := from + 1
-	for to < len(items) && isFurtherItem(items[to]) {
-		to++
+// reportEnd returns the end index of the report that starts at items[start].
+func reportEnd(items []risk.Item, start int) int {
+	end := start + 1
+	for end < len(items) && continuesCase(items[end]) {
+		end++
 	}
-	return to
+	return end
 }
 
-// fewItems is the number of items that always fit into one command, even if each item changes a
-// whole case.
-const fewItems = risk.MaxFollowers / (risk.MaxCase - 1)
+// safeBatchSize is the number of items that fit into one command even if each item affects a
+// full-size case.
+const safeBatchSize = risk.MaxFollowers / (risk.MaxCase - 1)
 
-// sendItems sends items about listings. An item about one listing of a case changes all listings of
-// the case, so the network may refuse some items of a large command. sendItems sends these items
-// again in small commands.
-func sendItems(ctx context.Context, to Sender, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
-	receipt, err := to.Do(ctx, &risk.Listings{}, items, bodies)
-	if err != nil || len(items) <= fewItems || len(receipt.Outcomes) != len(items) {
+// sendItems sends listing items in one command. An item can affect every listing of its case, so
+// the network may refuse part of a large command as too big. sendItems retries those items in
+// smaller batches.
+func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+	receipt, err := sender.Do(ctx, &risk.Listings{}, items, bodies)
+	if err != nil || len(items) <= safeBatchSize || len(receipt.Outcomes) != len(items) {
 		return receipt, err
 	}
 	var retries []int
@@ -237,16 +236,16 @@ func sendItems(ctx context.Context, to Sender, items []risk.Item, bodies []risk.
 		}
 	}
 	for len(retries) > 0 {
-		n := min(len(retries), fewItems)
-		for n < len(retries) && isFurtherItem(items[retries[n]]) {
+		n := min(len(retries), safeBatchSize)
+		for n < len(retries) && continuesCase(items[retries[n]]) {
 			n++
 		}
-		var someItems []risk.Item
-		var someBodies []risk.Body
+		var batchItems []risk.Item
+		var batchBodies []risk.Body
 		for _, i := range retries[:n] {
-			someItems, someBodies = append(someItems, items[i]), append(someBodies, bodies[i])
+			batchItems, batchBodies = append(batchItems, items[i]), append(batchBodies, bodies[i])
 		}
-		retryReceipt, err := to.Do(ctx, &risk.Listings{}, someItems, someBodies)
+		retryReceipt, err := sender.Do(ctx, &risk.Listings{}, batchItems, batchBodies)
 		if err != nil || len(retryReceipt.Outcomes) != n {
 			return receipt, err
 		}
@@ -258,22 +257,22 @@ func sendItems(ctx context.Context, to Sender, items []risk.Item, bodies []risk.
 	return receipt, nil
 }
 
-// currentCase is a current case of the reporter, compared with the file of an import. The file may
-// name all identifiers of the case, some or none.
+// currentCase is an existing case, as compared with an import file. The file may contain all, some
+// or none of its identifiers.
 type currentCase struct {
 	size       int            // number of its identifiers
-	listing    risk.ListingID // a listing of the case; if it is lifted, the whole case ends
-	namedKeys  []listingKey
-	endedCount int              // number of identifiers that have ended according to the file
-	dropped    []risk.ListingID // listings of the identifiers that the file does not name
+	listing    risk.ListingID // any listing of the case; lifting it ends the case
+	keysInFile []listingKey
+	endedCount int              // identifiers that the file marks as ended
+	dropped    []risk.ListingID // listings whose identifiers are not in the file
 	date       int64
 }
 
-// currentCases maps the ids of cases to the cases.
+// currentCases is keyed by case ID.
 type currentCases map[string]*currentCase
 
-// add adds a listing to its case, and reports whether it is the first listing of this case.
-func (c currentCases) add(l *apiv1.Listing, key listingKey, isNamed, hasEnded bool) (isFirst bool, err error) {
+// add adds a listing to its case and reports whether the case is new.
+func (c currentCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded bool) (isFirst bool, err error) {
 	entry := c[l.CaseId]
 	if entry == nil {
 		isFirst, entry = true, &currentCase{size: len(l.Identifiers), date: l.SourceDateMs}
@@ -283,8 +282,8 @@ func (c currentCases) add(l *apiv1.Listing, key listingKey, isNamed, hasEnded bo
 		c[l.CaseId] = entry
 	}
 	switch {
-	case isNamed:
-		entry.namedKeys = append(entry.namedKeys, key)
+	case isInFile:
+		entry.keysInFile = append(entry.keysInFile, key)
 	case hasEnded:
 		entry.endedCount++
 	default:
@@ -295,28 +294,27 @@ func (c currentCases) add(l *apiv1.Listing, key listingKey, isNamed, hasEnded bo
 	return isFirst, nil
 }
 
-// addEnded adds the listings that the file ends to the result of the comparison.
+// addEnded records in result the cases and listings that the file ends.
 //
-// If the file names only a part of a case, this part must stay listed. There are two ways. If each identifier of the
-// part also belongs to a case that the file names in full, the old case ends. For example, if a record has a new
-// phone number, the import has made a new case of it. Otherwise, only the identifiers that the file does not name
-// leave the case.
+// If the file contains only part of a case, that part must stay listed. When all of its identifiers
+// also belong to cases that are complete in the file, the old case can end as a whole. This happens
+// when a record's phone number changes, for example. Otherwise only the missing identifiers are
+// removed from the case.
 //
-// If a case has an identifier of a kind that does not occur in the file, it comes from another
-// source and is kept.
+// A case with an identifier kind that the file does not use came from another source, and is kept.
 func (c currentCases) addEnded(run *importRun, result *comparison) {
-	inFullCase := map[listingKey]bool{} // identifiers in cases that the file names in full
+	inFullCase := map[listingKey]bool{} // identifiers of cases that are complete in the file
 	for _, entry := range c {
-		if len(entry.namedKeys) == entry.size {
-			for _, key := range entry.namedKeys {
+		if len(entry.keysInFile) == entry.size {
+			for _, key := range entry.keysInFile {
 				inFullCase[key] = true
 			}
 		}
 	}
 	for _, entry := range c {
-		isListedElsewhere := !slices.ContainsFunc(entry.namedKeys, func(key listingKey) bool { return !inFullCase[key] })
+		isListedElsewhere := !slices.ContainsFunc(entry.keysInFile, func(key listingKey) bool { return !inFullCase[key] })
 		switch {
-		case len(entry.namedKeys) == entry.size || len(entry.namedKeys)+entry.endedCount+len(entry.dropped) < entry.size:
+		case len(entry.keysInFile) == entry.size || len(entry.keysInFile)+entry.endedCount+len(entry.dropped) < entry.size:
 		case entry.endedCount > 0:
 			result.ended = append(result.ended, entry.listing)
 		case !run.Sync:
@@ -330,13 +328,13 @@ func (c currentCases) addEnded(run *importRun, result *comparison) {
 	}
 }
 
-// ownCases maps the ids of a reporter's cases to the cases.
+// ownCases is keyed by case ID.
 type ownCases map[string]*ownCase
 
-// ownCase is one case. It has a key for each of its identifiers.
+// ownCase tracks one of our cases while its identifiers move to new tokens (keyed hashes).
 type ownCase struct {
 	size          int
-	listing       risk.ListingID // a listing of the case; if it is lifted, the whole case ends
+	listing       risk.ListingID // any listing of the case; lifting it ends the case
 	keys          []listingKey
 	hasNewerToken bool // an identifier of the case has a newer token
 }
@@ -352,9 +350,8 @@ func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err
 	return err
 }
 
-// replaced returns the old cases that can end, because each of their identifiers is also listed
-// under its newest token. A case ends as a whole, so it has to stay until all its identifiers are
-// listed under their newest tokens.
+// replaced returns the old cases that can be lifted because all of their identifiers are now listed
+// under their newest tokens.
 func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
@@ -372,7 +369,7 @@ func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListin
 	return endedListings
 }
 
-// foldCases merges the reasons of each case into one reason, as a node of the own institution does.
+// foldCases merges the reasons of each case into one, as our own nodes do.
 func foldCases(answer *apiv1.CheckResponse) {
 	cases := map[string]*apiv1.Reason{}
 	answer.Reasons = slices.DeleteFunc(answer.Reasons, func(r *apiv1.Reason) bool {

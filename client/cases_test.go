@@ -27,7 +27,7 @@ func TestRecordWithSeveralIdentifiersIsOneCase(t *testing.T) {
 		t.Fatalf("got %s (%v)", got.counts(), got.err)
 	}
 	if network.listings() != 7 {
-		t.Errorf("%d listings; four and three identifiers were named", network.listings())
+		t.Errorf("got %d listings, want 7", network.listings())
 	}
 	if got := source.importList(shopRecords); got.Unchanged != 2 || network.listings() != 7 {
 		t.Errorf("second import of the file: %s, %d listings", got.counts(), network.listings())
@@ -55,8 +55,8 @@ func TestSeveralIdentifiersAreRejectedWithoutCases(t *testing.T) {
 	}
 }
 
-// A case has the listings of one record, one for each identifier. Synchronising a file lifts the cases that the file
-// no longer names, and no other cases.
+// A case is the group of listings from one record. A sync lifts exactly the cases that are no
+// longer in the file.
 func TestSyncLiftsWholeCases(t *testing.T) {
 	network := newNetwork(t)
 	source := newCaseSource(t, network)

@@ -6,24 +6,23 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// RenewWithin is the time before the end of a certificate from which on the certificate should be
-// replaced.
+// RenewWithin is how long before its expiry a certificate should be replaced.
 const RenewWithin = 30 * 24 * time.Hour
 
 // CertificateError means that the certificate of a profile has expired or will expire soon. Nodes
 // refuse connections with an expired certificate.
 type CertificateError = identity.CertificateError
 
-// CheckCertificate returns a [CertificateError] if the profile's certificate has expired or expires within
-// [RenewWithin]. A program that runs for long should call it regularly.
+// CheckCertificate returns a [CertificateError] if the profile's certificate has expired or expires
+// within [RenewWithin]. Long-running programs should call it periodically.
 func (p *Profile) CheckCertificate(now time.Time) error {
 	files := p.files()
 	cert, err := files.ReadPair()
 	if err != nil {
 		return err
 	}
-	if ends := cert.Leaf.NotAfter; ends.Sub(now) < RenewWithin {
-		return &CertificateError{File: p.Certificate, EndsAt: ends, HasExpired: !now.Before(ends)}
+	if expiry := cert.Leaf.NotAfter; expiry.Sub(now) < RenewWithin {
+		return &CertificateError{File: p.Certificate, EndsAt: expiry, HasExpired: !now.Before(expiry)}
 	}
 	return nil
 }

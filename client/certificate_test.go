@@ -16,8 +16,8 @@ import (
 	nodes "github.com/risknet/risknet/node"
 )
 
-// writeCertificate writes the certificate of a member's program into the files of a profile. The
-// certificate ends a year after the time issued.
+// writeCertificate writes a member certificate to the profile's files. It is valid for a year from
+// issued.
 func writeCertificate(t *testing.T, ca *nodes.Authority, network string, issued time.Time, profile *client.Profile) {
 	t.Helper()
 	cert, key, err := ca.Issue(nodes.Identity{Network: network, Institution: "acme", Role: nodes.RoleMember, Name: "teller"}, nil, issued)
@@ -54,30 +54,30 @@ func serverTLS(t *testing.T, ca *nodes.Authority, network string) *tls.Config {
 func TestCheckCertificateReportsExpiry(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
-		issuedAt time.Time
-		want     string
-		isOver   bool
+		issuedAt    time.Time
+		want        string
+		wantExpired bool
 	}{
 		"a new certificate":       {now, "", false},
-		"it ends in three weeks":  {now.AddDate(-1, 0, 21), "tls.pem ends at ", false},
-		"it ended yesterday":      {now.AddDate(-1, 0, -1), "tls.pem ended at ", true},
-		"it ends in 31 days":      {now.AddDate(-1, 0, 31), "", false},
-		"it ends in five minutes": {now.AddDate(-1, 0, 0).Add(5 * time.Minute), "tls.pem ends at ", false},
+		"expires in three weeks":  {now.AddDate(-1, 0, 21), "tls.pem ends at ", false},
+		"expired yesterday":       {now.AddDate(-1, 0, -1), "tls.pem ended at ", true},
+		"expires in 31 days":      {now.AddDate(-1, 0, 31), "", false},
+		"expires in five minutes": {now.AddDate(-1, 0, 0).Add(5 * time.Minute), "tls.pem ends at ", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := &client.Profile{}
 			writeCertificate(t, newAuthority(t, "net", p), "net", c.issuedAt, p)
 			err := p.CheckCertificate(now)
 			certificateErr, ok := errors.AsType[*client.CertificateError](err)
-			if ok != (c.want != "") || ok && (certificateErr.HasExpired != c.isOver || !strings.Contains(err.Error(), c.want)) {
+			if ok != (c.want != "") || ok && (certificateErr.HasExpired != c.wantExpired || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 		})
 	}
 }
 
-// A running program reports that its certificate has expired, and uses the new certificate as soon
-// as the file contains it.
+// A running program reports an expired certificate, and picks up the renewed file without a
+// restart.
 func TestRunningProgramUsesRenewedCertificate(t *testing.T) {
 	p := &client.Profile{}
 	ca := newAuthority(t, "net", p)
@@ -91,7 +91,7 @@ func TestRunningProgramUsesRenewedCertificate(t *testing.T) {
 		t.Errorf("with the expired certificate: %v", err)
 	}
 	writeCertificate(t, ca, "net", time.Now(), p)
-	if err := os.Chtimes(p.Certificate, time.Time{}, time.Now().Add(time.Minute)); err != nil { // the new file may have the same size and time
+	if err := os.Chtimes(p.Certificate, time.Time{}, time.Now().Add(time.Minute)); err != nil { // make sure that the change is detected
 		t.Fatal(err)
 	}
 	if err := connectionError(t.Context(), config, node); err != nil {
@@ -118,20 +118,19 @@ func TestErrorNamesOtherNetwork(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 		if ctx.Err() != nil {
-			t.Error("the client repeats the call, although no node can ever answer")
+			t.Error("the client retried a permanent failure")
 		}
 	}
 }
 
-// If no node answers because of a certificate, the client returns an error about this certificate
-// at once.
+// A certificate problem is reported immediately, without retries.
 func TestErrorNamesInvalidCertificate(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
-		issuedAt, servedSince time.Time // start of the client's certificate and of the node's
-		hosts                 []string
-		changeServer          func(*tls.Config)
-		want                  string
+		issuedAt, nodeIssuedAt time.Time // issue times of the client's and node's certificates
+		hosts                  []string
+		changeServer           func(*tls.Config)
+		want                   string
 	}{
 		"the hub has revoked the certificate": {now, now, nil, func(c *tls.Config) {
 			c.VerifyConnection = func(tls.ConnectionState) error { return errors.New("revoked") }
@@ -151,7 +150,7 @@ func TestErrorNamesInvalidCertificate(t *testing.T) {
 			config := serverTLS(t, ca, "net")
 			config.ClientAuth, config.ClientCAs, config.NextProtos = tls.RequireAndVerifyClientCert, x509.NewCertPool(), []string{"h2"}
 			config.ClientCAs.AppendCertsFromPEM(ca.CertificatePEM())
-			cert, key, err := ca.Issue(nodes.Identity{Network: "net", Institution: "hub", Role: nodes.RoleNode, Name: "n1"}, append(c.hosts, "127.0.0.1")[:1], c.servedSince)
+			cert, key, err := ca.Issue(nodes.Identity{Network: "net", Institution: "hub", Role: nodes.RoleNode, Name: "n1"}, append(c.hosts, "127.0.0.1")[:1], c.nodeIssuedAt)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,7 +173,7 @@ func TestErrorNamesInvalidCertificate(t *testing.T) {
 				t.Errorf("got  %v\nwant %s", err, want)
 			}
 			if ctx.Err() != nil {
-				t.Error("the client repeats the call, although no node can ever answer")
+				t.Error("the client retried a permanent failure")
 			}
 		})
 	}
@@ -201,8 +200,7 @@ func listenForHandshakes(t *testing.T, config *tls.Config) (address string) {
 	return l.Addr().String()
 }
 
-// While a program runs, the network gets a new CA. After the new CA was added to the program's
-// file, the program accepts nodes with certificates of both CAs.
+// A running program trusts a new CA as soon as it is added to the CA file.
 func TestRunningProgramUsesNewCA(t *testing.T) {
 	oldCA, newCA := newPKI(t), newPKI(t)
 	n := oldCA.startNode(t, nil)
@@ -222,7 +220,7 @@ func TestRunningProgramUsesNewCA(t *testing.T) {
 	if err := os.WriteFile(c.Profile().CA, []byte(oldCA.ca+newCA.ca), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	await.Condition(t, "an answer after the new CA has come", func() bool { // the client tries to connect again within a second
+	await.Condition(t, "an answer after the new CA has come", func() bool { // the client reconnects within a second
 		_, err := c.Network(t.Context())
 		return err == nil
 	})

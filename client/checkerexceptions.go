@@ -12,17 +12,17 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// checkerExceptions has the exceptions of the own institution during a run of a Checker. They are
-// applied if a node of another institution answers.
+// checkerExceptions holds our institution's exceptions (private advice overrides) during a Checker
+// run. They are applied to answers from other institutions' nodes, which do not know them.
 type checkerExceptions struct {
 	institutions []string // institutions whose nodes apply the exceptions themselves
 	exceptions   atomic.Pointer[ownExceptions]
-	copied       chan struct{} // closed after the first attempt to copy the exceptions
+	copied       chan struct{} // closed after the first download attempt
 	group        sync.WaitGroup
 }
 
-// copyExceptionsFor starts to copy the own exceptions if nodes of other institutions are allowed to answer. It does
-// not wait for the first copy.
+// copyExceptionsFor starts downloading our exceptions in the background, if other institutions'
+// nodes may answer.
 func (c *Client) copyExceptionsFor(ctx context.Context, network *apiv1.NetworkResponse) *checkerExceptions {
 	result := &checkerExceptions{institutions: c.ownInstitutions(network), copied: make(chan struct{})}
 	isForeign := func(n *apiv1.Node) bool { return n.Api != "" && !slices.Contains(result.institutions, n.Institution) }
@@ -41,13 +41,12 @@ func (c *Client) copyExceptionsFor(ctx context.Context, network *apiv1.NetworkRe
 	return result
 }
 
-// wait waits until the copying has stopped. The caller first cancels the context of the copying.
+// wait blocks until the download goroutine exits. Cancel its context first.
 func (e *checkerExceptions) wait() { e.group.Wait() }
 
-// apply applies the own exceptions to an answer if it comes from a node of another institution. The
-// node's certificate or the answer itself shows this. The context is the context of the stream,
-// because it has the certificate.
-func (e *checkerExceptions) apply(ctx context.Context, b *batch, question int, answer *apiv1.CheckResponse) error {
+// apply applies our exceptions if the answer came from another institution. ctx must be the
+// stream's context, which carries the node's certificate.
+func (e *checkerExceptions) apply(ctx context.Context, b *batch, questionIndex int, answer *apiv1.CheckResponse) error {
 	if e == nil || answer.Error != "" {
 		return nil
 	}
@@ -60,7 +59,7 @@ func (e *checkerExceptions) apply(ctx context.Context, b *batch, question int, a
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	applier := exceptionApplier{exceptions: e.exceptions.Load(), question: &b.questions[question], keys: b.keys}
+	applier := exceptionApplier{exceptions: e.exceptions.Load(), question: &b.questions[questionIndex], keys: b.keys}
 	return applier.apply(answer, name)
 }
 

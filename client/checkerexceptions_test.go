@@ -32,8 +32,8 @@ func (f *fakeNodes) checkDevice(value string) *apiv1.CheckResponse {
 	return answer.Response
 }
 
-// If the own node fails during a file, a node of another institution answers the remaining rows.
-// The own exceptions still apply. While they are unknown, the client never returns an allow.
+// If our node fails partway through a file, another institution's node takes over. Our exceptions
+// must still apply, and the advice must not be "allow" while they are unknown.
 func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
 	makeOverrides := func(t *testing.T) []*apiv1.Override {
 		return []*apiv1.Override{{Kind: "device", Advice: "deny", Comment: "case 17", ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(),

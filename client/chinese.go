@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ExitInChinese returns an exit, which is the way for a listed subject to appeal, with the Chinese
-// texts in its English fields. If the node has sent no Chinese texts, it translates the texts of
-// [risk.DefaultExit]. A text that the reporter has written itself stays unchanged.
+// ExitInChinese returns the appeal instructions with the English fields replaced by Chinese. If the
+// node sent no Chinese, it translates the texts of [risk.DefaultExit]. Custom text is left
+// unchanged.
 func ExitInChinese(exit apiv1.AnswerExit) apiv1.AnswerExit {
 	chinese := risk.Exit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()
 	exit.How, exit.Papers, exit.Whom = cmp.Or(exit.HowZH, chinese.How), cmp.Or(exit.PapersZH, chinese.Papers), cmp.Or(exit.WhomZH, chinese.Whom)
@@ -43,7 +43,7 @@ var refusalsInChinese = map[risk.Refusal]string{
 	risk.Cleared:       "该条目已因误报撤销；如需重新报送，请单独导入该条，并提供新的案件编号或新的发生日期（--reference、--occurred-to）",
 }
 
-// RefusalInChinese explains a refusal in Chinese, with the next step.
+// RefusalInChinese explains a refusal in Chinese and suggests what to do.
 func RefusalInChinese(name string) string {
 	kind, err := risk.ParseRefusal(name)
 	if err != nil {
@@ -52,7 +52,7 @@ func RefusalInChinese(name string) string {
 	return refusalsInChinese[kind]
 }
 
-// CallInChinese explains the error of a call to a node in Chinese, with the next step.
+// CallInChinese explains a failed call in Chinese and suggests what to do.
 func CallInChinese(err *CallError) string {
 	if explanation := err.Chinese(); explanation != "" {
 		return explanation
@@ -78,7 +78,7 @@ func CallInChinese(err *CallError) string {
 	return "节点返回了错误"
 }
 
-// Errors about a profile, with the next step.
+// Chinese messages for profile errors.
 const (
 	CertificateEndedInChinese = identity.CertificateEndedInChinese
 	OtherNetworkInChinese     = "该地址不是本网络的节点：请更正地址，或改用对应网络的配置文件（--profile）"

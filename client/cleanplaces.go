@@ -12,22 +12,23 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// reportedPlace is a terminal or a shop that is reported as a place where stolen cards are used.
+// reportedPlace is a terminal or shop that is listed for the use of stolen cards.
 type reportedPlace struct {
 	subject  *apiv1.Subject
 	payments []blame.StoppedPayment
 }
 
-// cleanPlaceDays is the number of days for which [Client.CleanPlaces] reads earlier answers. In the built-in policy,
-// a listing of a place ends in less than half of this time.
+// cleanPlaceDays is how far back [Client.CleanPlaces] reads decisions. Under the built-in policy, a
+// place's listing expires in less than half that time.
 const cleanPlaceDays = 60
 
-// fraudDays is the number of days for which it reads frauds, to find out how late the institution learns of them.
+// fraudDays is how far back frauds are read to estimate how long disputes take to arrive.
 const fraudDays = 180
 
-// CleanPlaces finds places where payments of the institution's customers end well again; see [blame.IsClean]. It
-// returns the listings of other institutions that say that stolen cards are used there. If enough institutions report
-// the finding [risk.FoundClean] about these listings, they stop no payments until the next fraud.
+// CleanPlaces finds terminals and shops that were listed for the use of stolen cards, but where our
+// customers' payments are now free of fraud; see [blame.IsClean]. It returns the other
+// institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
+// listing, it stops blocking payments until the next fraud.
 func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Time) ([]risk.ListingID, error) {
 	undisputedAfter, err := c.disputeTime(ctx, now)
 	if err != nil {
@@ -38,8 +39,8 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 		return nil, err
 	}
 	var clean []risk.ListingID
-	for _, p := range places {
-		listings, err := c.ListingsOf(ctx, p.subject.Kind, p.subject.Tokens)
+	for _, place := range places {
+		listings, err := c.ListingsOf(ctx, place.subject.Kind, place.subject.Tokens)
 		if err != nil {
 			return nil, err
 		}
@@ -48,7 +49,7 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 		for _, l := range listings {
 			newest = max(newest, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
 		}
-		if !blame.IsClean(p.payments, newest) {
+		if !blame.IsClean(place.payments, newest) {
 			continue
 		}
 		for _, l := range listings {
@@ -65,35 +66,36 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 	return clean, nil
 }
 
-// disputeTime returns the time after which a payment counts as undisputed. It is zero if too few frauds are known.
+// disputeTime returns the age at which a payment counts as undisputed, or zero if too few frauds
+// are known to tell.
 func (c *Client) disputeTime(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
-	in := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
-	_, err := c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) error {
+	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
+	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			delays = append(delays, time.Duration(max(0, d.Found().GetAtMs()-paidAt(d)))*time.Millisecond)
 		}
 		return nil
 	})
-	within, _ := blame.DisputeTime(delays)
-	return within, err
+	delay, _ := blame.DisputeTime(delays)
+	return delay, err
 }
 
-// reportedPlaces returns the places whose listings have stopped payments, in the order of the newest payment. Such
-// payments got an advice above observe, so the many other answers are not read.
+// reportedPlaces returns the places whose listings stopped payments, most recent first. It reads
+// only decisions of step_up or stricter, which are a small fraction of the total.
 func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAfter time.Duration) (places []*reportedPlace, err error) {
-	known := map[string]*reportedPlace{}
-	in := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
-	_, err = c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) (err error) {
+	placesByKey := map[string]*reportedPlace{}
+	request := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
+	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) (err error) {
 		for _, d := range page.Decisions {
-			s := placeToBlame(d)
-			if s == nil {
+			subject := placeToBlame(d)
+			if subject == nil {
 				continue
 			}
-			key := s.Kind + string(s.Tokens[0].Token)
-			if known[key] == nil {
-				known[key] = &reportedPlace{subject: s}
-				places = append(places, known[key])
+			key := subject.Kind + string(subject.Tokens[0].Token)
+			if placesByKey[key] == nil {
+				placesByKey[key] = &reportedPlace{subject: subject}
+				places = append(places, placesByKey[key])
 			}
 			p := stoppedPayment(d, now, undisputedAfter)
 			if p.End == blame.EndUnknown && p.Usual {
@@ -101,21 +103,22 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 					return err
 				}
 			}
-			known[key].payments = append(known[key].payments, p)
+			placesByKey[key].payments = append(placesByKey[key].payments, p)
 		}
 		return nil
 	})
 	return places, err
 }
 
-// endByIdentityCheck returns EndedWell if a later answer about a stopped payment says that its payer was identified.
+// endByIdentityCheck returns EndedWell if the payer of a stopped payment passed an identity check
+// within a day.
 func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision) (end blame.End, err error) {
-	in := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
+	request := &apiv1.ListDecisionsRequest{TransactionId: stopped.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
 		FromMs: stopped.AtMs, ToMs: stopped.AtMs + (24 * time.Hour).Milliseconds()}
-	if token.IsMissingNumber(in.TransactionId) || in.TransactionId == "" {
+	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
 		return blame.EndUnknown, nil
 	}
-	_, err = c.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) error {
+	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(stopped), d) }) {
 			end = blame.EndedWell
 		}
@@ -124,7 +127,7 @@ func (c *Client) endByIdentityCheck(ctx context.Context, stopped *apiv1.Decision
 	return end, err
 }
 
-// placeToBlame returns the subject of a payment that is listed as a place where stolen cards are used, or nil.
+// placeToBlame returns the decision's subject that is listed for the use of stolen cards, or nil.
 func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	for _, r := range d.Answer.GetReasons() {
 		if r.Listing != "" && r.Code == uint32(blame.PlaceCode) && r.Subject >= 0 && int(r.Subject) < len(d.Subjects) && len(d.Subjects[r.Subject].Tokens) > 0 {
@@ -134,8 +137,9 @@ func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	return nil
 }
 
-// stoppedPayment converts an earlier answer. An approved payment counts as ended well if nobody has disputed it for
-// the time undisputedAfter. If this time is zero, only payments that were confirmed as good count as ended well.
+// stoppedPayment converts a decision. An approved payment counts as good once it has gone
+// undisputed for undisputedAfter. If undisputedAfter is zero, it must be explicitly confirmed as
+// good.
 func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Duration) blame.StoppedPayment {
 	p := blame.StoppedPayment{At: paidAt(d)}
 	if payer := payerOf(d); payer != nil {
@@ -146,10 +150,10 @@ func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Durat
 			p.Usual = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
 		}
 	}
-	switch found := d.Found().GetResult(); {
-	case found == "confirmed_good":
+	switch finding := d.Found().GetResult(); {
+	case finding == "confirmed_good":
 		p.End = blame.EndedWell
-	case found != "":
+	case finding != "":
 		p.End = blame.EndedAsFraud
 	case undisputedAfter > 0 && d.Authorized().GetResult() == "approved" && !now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
 		p.End = blame.EndedWell

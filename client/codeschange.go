@@ -11,12 +11,12 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// CodesChange is a change of the directory of institution codes, with which the identifiers of merchants and accounts
-// begin. The change is prepared here, and the hub then sends it. An institution can be named by its code or by any of
-// its other names.
+// CodesChange is a pending edit to the directory of institution codes. These codes identify the
+// acquirer or bank at the start of a merchant or account identifier. The methods accept an
+// institution's code or any of its aliases.
 type CodesChange struct{ before, After *risk.InstitutionCodes }
 
-// NewCodesChange returns a change of the current directory that changes nothing yet.
+// NewCodesChange starts an empty edit of the current directory.
 func NewCodesChange(current *risk.InstitutionCodes) *CodesChange {
 	after := *current
 	after.List = slices.Clone(current.List)
@@ -26,25 +26,25 @@ func NewCodesChange(current *risk.InstitutionCodes) *CodesChange {
 	return &CodesChange{before: current, After: &after}
 }
 
-// Add adds names and kinds to an institution. If the directory does not have the institution, Add
-// adds it, with the first name as its code. A retired name can be used again.
+// Add adds names and identifier kinds to an institution. If the institution is new, the first name
+// becomes its code. Adding a retired name reactivates it.
 func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.InstitutionCode, error) {
 	names, err := normaliseNames(kinds, names)
 	if err != nil {
 		return nil, err
 	}
-	at, err := c.find(kinds, names[0])
+	index, err := c.find(kinds, names[0])
 	switch {
 	case err != nil:
 		return nil, err
-	case at < 0 && kinds == 0:
+	case index < 0 && kinds == 0:
 		return nil, bilingual.Errorf("主体类型：未填写。%q 为新机构代码，请说明用于哪类主体：merchant、terminal、store、account",
 			"kind: is missing; %q is a new code, so give the kinds of identifiers that begin with it: merchant, terminal, store, account", names[0])
-	case at < 0:
-		at = len(c.After.List)
+	case index < 0:
+		index = len(c.After.List)
 		c.After.List = append(c.After.List, risk.InstitutionCode{})
 	}
-	institution := &c.After.List[at]
+	institution := &c.After.List[index]
 	institution.Kinds |= kinds
 	for _, name := range names {
 		if i := nameIndex(institution, name); i >= 0 {
@@ -56,15 +56,14 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 	return institution, validateNameCount(institution)
 }
 
-// Succeed moves all names of an institution to another institution, because the two have merged, or
-// because a new code has replaced the old code.
+// Succeed moves all names of an institution to its successor, after a merger or a change of code.
 func (c *CodesChange) Succeed(oldName, successor string) error {
-	at, err := c.mustFind(oldName)
+	index, err := c.mustFind(oldName)
 	if err != nil {
 		return err
 	}
-	old := c.After.List[at]
-	c.After.List = slices.Delete(c.After.List, at, at+1)
+	old := c.After.List[index]
+	c.After.List = slices.Delete(c.After.List, index, index+1)
 	institution, err := c.Add(old.Kinds, successor)
 	if err != nil {
 		return err
@@ -77,10 +76,9 @@ func (c *CodesChange) Succeed(oldName, successor string) error {
 	return validateNameCount(institution)
 }
 
-// Retire ends the use of a name at a time in Unix milliseconds. If the name is the code of the
-// institution, Retire ends the use of all its names. Checks still find listings under retired
-// names.
-func (c *CodesChange) Retire(name string, at int64) (*risk.InstitutionCode, error) {
+// Retire marks a name as retired at the given time, in Unix milliseconds. Retiring an institution's
+// code retires all its names. Checks still find listings under retired names.
+func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCode, error) {
 	index, err := c.mustFind(name)
 	if err != nil {
 		return nil, err
@@ -88,14 +86,13 @@ func (c *CodesChange) Retire(name string, at int64) (*risk.InstitutionCode, erro
 	institution := &c.After.List[index]
 	name, _ = token.NormaliseCode(0, name)
 	if retired := &institution.Names[nameIndex(institution, name)].RetiredAt; *retired == 0 {
-		*retired = at
+		*retired = retiredAt
 	}
 	return institution, nil
 }
 
-// Forget removes a name that was assigned to the wrong institution. After that, a check with
-// another name of the institution no longer finds listings under the removed name. If the name is
-// the code of the institution, Forget removes the whole institution.
+// Forget removes a name that was assigned by mistake. Checks for the institution then no longer
+// find listings under that name. Forgetting an institution's code removes the whole institution.
 func (c *CodesChange) Forget(name string) (*risk.InstitutionCode, error) {
 	index, err := c.mustFind(name)
 	if err != nil {
@@ -103,13 +100,13 @@ func (c *CodesChange) Forget(name string) (*risk.InstitutionCode, error) {
 	}
 	institution := &c.After.List[index]
 	name, _ = token.NormaliseCode(0, name)
-	at := nameIndex(institution, name)
-	if at == 0 {
+	namePos := nameIndex(institution, name)
+	if namePos == 0 {
 		removed := *institution
 		c.After.List = slices.Delete(c.After.List, index, index+1)
 		return &removed, nil
 	}
-	institution.Names = slices.Delete(institution.Names, at, at+1)
+	institution.Names = slices.Delete(institution.Names, namePos, namePos+1)
 	return institution, nil
 }
 
@@ -133,25 +130,25 @@ func nameIndex(institution *risk.InstitutionCode, name string) int {
 	return slices.IndexFunc(institution.Names, func(n risk.InstitutionName) bool { return n.Name == name })
 }
 
-// find returns the index of an institution by its code, or by its name for one of the given kinds.
-// It returns -1 if there is no such institution.
+// find returns the index of the institution with this code, or with this alias for one of the
+// kinds. It returns -1 if there is none.
 func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
-	if at := slices.IndexFunc(c.After.List, func(i risk.InstitutionCode) bool { return i.Code() == name }); at >= 0 {
-		return at, nil
+	if index := slices.IndexFunc(c.After.List, func(i risk.InstitutionCode) bool { return i.Code() == name }); index >= 0 {
+		return index, nil
 	}
 	if kinds == 0 {
 		kinds = risk.KindsWithCodes
 	}
-	found := -1
-	for at := range c.After.List {
-		if institution := &c.After.List[at]; institution.Kinds&kinds != 0 && nameIndex(institution, name) >= 0 {
-			if found >= 0 {
-				return -1, bilingual.Errorf("%q 同时属于 %s 和 %s，请填写机构代码", "name: %q belongs to both %s and %s; give the code of the institution", name, c.After.List[found].Code(), institution.Code())
+	match := -1
+	for index := range c.After.List {
+		if institution := &c.After.List[index]; institution.Kinds&kinds != 0 && nameIndex(institution, name) >= 0 {
+			if match >= 0 {
+				return -1, bilingual.Errorf("%q 同时属于 %s 和 %s，请填写机构代码", "name: %q belongs to both %s and %s; give the code of the institution", name, c.After.List[match].Code(), institution.Code())
 			}
-			found = at
+			match = index
 		}
 	}
-	return found, nil
+	return match, nil
 }
 
 func (c *CodesChange) mustFind(raw string) (int, error) {
@@ -159,11 +156,11 @@ func (c *CodesChange) mustFind(raw string) (int, error) {
 	if err != nil {
 		return -1, withoutKind(err)
 	}
-	at, err := c.find(0, name)
-	if err == nil && at < 0 {
+	index, err := c.find(0, name)
+	if err == nil && index < 0 {
 		err = bilingual.Errorf("没有代码或名称为 %q 的机构，请查看 risknet institution code list", "name: no institution has the code or name %q; see risknet institution code list", name)
 	}
-	return at, err
+	return index, err
 }
 
 func validateNameCount(institution *risk.InstitutionCode) error {
@@ -174,37 +171,37 @@ func validateNameCount(institution *risk.InstitutionCode) error {
 	return nil
 }
 
-// maxCodesPerCommand is the largest number of entries in one command. So many entries fit even if
-// each has the largest number of names.
+// maxCodesPerCommand is the number of entries that fit into one command, even if each has the
+// maximum number of names.
 const maxCodesPerCommand = 48
 
 // Send sends the change to the network. It returns the receipt of the last command, or nil if the
 // change is empty.
-func (c *CodesChange) Send(ctx context.Context, to Sender) (receipt *apiv1.Receipt, err error) {
+func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.Receipt, err error) {
 	list := c.differences()
 	if len(list) == 0 && c.before.Closed == c.After.Closed {
 		return nil, nil
 	}
 	for {
-		part := list[:min(len(list), maxCodesPerCommand)]
-		list = list[len(part):]
+		batch := list[:min(len(list), maxCodesPerCommand)]
+		list = list[len(batch):]
 		c.After.Version++
-		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: part}
-		if receipt, err = to.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isDrafted(err) || len(list) == 0 {
+		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: batch}
+		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isDrafted(err) || len(list) == 0 {
 			return receipt, err
 		}
 	}
 }
 
-// differences returns the changed entries. Removed institutions come first, so that other
-// institutions can get their names.
+// differences returns the changed entries. Removals come first, so that their names are free for
+// reuse.
 func (c *CodesChange) differences() (list []risk.InstitutionCode) {
 	byCode := func(codes *risk.InstitutionCodes) map[string]*risk.InstitutionCode {
-		all := map[string]*risk.InstitutionCode{}
+		index := map[string]*risk.InstitutionCode{}
 		for i := range codes.List {
-			all[codes.List[i].Code()] = &codes.List[i]
+			index[codes.List[i].Code()] = &codes.List[i]
 		}
-		return all
+		return index
 	}
 	before, after := byCode(c.before), byCode(c.After)
 	for i := range c.before.List {

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// readTable reads a table without faulty rows, and returns each row as a list of FIELD=CELL.
+// readTable returns each row as space-separated FIELD=CELL pairs. Any invalid row fails the test.
 func readTable(t *testing.T, text string, o client.RowOptions) (rows []string, reader *client.RowReader) {
 	t.Helper()
 	reader, err := client.NewRowReader(strings.NewReader(text), o)
@@ -36,15 +36,15 @@ func readTable(t *testing.T, text string, o client.RowOptions) (rows []string, r
 	}
 }
 
-func listRowOptions(format client.Format, named ...string) client.RowOptions {
-	return client.RowOptions{Format: format, Fields: client.ReportFields(), Identity: "value", Columns: columns(named...)}
+func listRowOptions(format client.Format, mappings ...string) client.RowOptions {
+	return client.RowOptions{Format: format, Fields: client.ReportFields(), Identity: "value", Columns: columns(mappings...)}
 }
 
-func paymentRowOptions(format client.Format, named ...string) client.RowOptions {
-	return client.QuestionRows(client.RowOptions{Format: format, Columns: columns(named...)})
+func paymentRowOptions(format client.Format, mappings ...string) client.RowOptions {
+	return client.QuestionRows(client.RowOptions{Format: format, Columns: columns(mappings...)})
 }
 
-// If the user names one column of a payment, the other columns are still recognised.
+// Mapping one column explicitly must not disable detection of the others.
 func TestNamedColumnDoesNotHideOthers(t *testing.T) {
 	for _, c := range []struct {
 		text    string
@@ -64,11 +64,11 @@ func TestNamedColumnDoesNotHideOthers(t *testing.T) {
 	}
 	_, reader := readTable(t, "订单号,流水号,渠道,卡号\nK-1,L-1,app,\n", paymentRowOptions(client.FormatCSV, "渠道=channel"))
 	if !slices.Equal(reader.Unused, []string{"订单号", "流水号"}) {
-		t.Errorf("of two numbers of the payment, %q are not used", reader.Unused)
+		t.Errorf("got unused columns %q, want both ID columns", reader.Unused)
 	}
 }
 
-// If a key occurs for the first time in a late line, it must be reported and not ignored.
+// A key that first appears late in the file must be reported, not ignored.
 func TestLateKeyOfPaymentIsReported(t *testing.T) {
 	text := strings.Repeat(`{"渠道":"app","ip":"192.0.2.1"}`+"\n", 100) + `{"渠道":"app","付款手机号":"13800138101"}`
 	reader, err := client.NewRowReader(strings.NewReader(text), paymentRowOptions(client.FormatNDJSON, "渠道=channel"))
@@ -84,8 +84,8 @@ func TestLateKeyOfPaymentIsReported(t *testing.T) {
 	}
 }
 
-// A merchant number is unique only at its acquirer, and an account number only at its bank. Many
-// tables have the codes of acquirers and banks in a column of their own.
+// A merchant number is unique only within its acquirer, and an account number only within its bank.
+// Many tables keep these institution codes in a separate column.
 func TestInstitutionCodeIsAddedToNumber(t *testing.T) {
 	for _, c := range []struct {
 		text    string
@@ -143,7 +143,7 @@ func TestRowsWithEndedStateAreNotListed(t *testing.T) {
 		t.Error("a row with an end date is left out, so an earlier listing would not end")
 	}
 	if rows, _ := readTable(t, "商户号,处理情况\n0102/1,已解除\n", listRowOptions(client.FormatCSV, "处理情况=state")); len(rows) != 0 {
-		t.Error("a column that the user has named as the state is ignored")
+		t.Error("a column mapped to state was ignored")
 	}
 	for _, missingDate := range []string{"0000-00-00", "NULL"} { // databases write these for a missing date
 		if rows, _ := readTable(t, "商户号,名单状态,解除日期\n0102/1,已解除,"+missingDate+"\n0102/2,生效中,"+missingDate+"\n", listRowOptions(client.FormatCSV)); len(rows) != 1 {

@@ -11,50 +11,51 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Most records of a list are the same as the night before, and the ledger would keep 96 bytes for each of them. So
-// an import first asks a node which records have a listing with the same content. It collects the ids of these
-// listings, and extends them with [risk.Extend] commands. Scattered ids wait for the end of the list and are then
-// sorted, so the commands are short in any order of the list.
+// Most records of a nightly import are unchanged, and resending them would cost 96 bytes of ledger
+// each. The import therefore first asks a node which records match an existing listing (blacklist
+// entry). It then only moves the expiry of those listings, using compact [risk.Extend] commands.
+// The listing IDs are buffered until the end of the file and sorted, which keeps the commands
+// small.
 //
-// From the first collected listing on, the other records wait too, and are sent after the extensions. There are two
-// reasons. A record must not overtake an earlier record about the same listing. And nodes recognise an import by
-// the short time between its new listings; see [risk.ImportPause].
+// Once buffering starts, changed records are buffered too, and are sent after the extensions. This
+// stops a record from overtaking an earlier record about the same listing. It also keeps new
+// listings close together in time, which is how nodes recognise an import; see [risk.ImportPause].
 
-// ReportComparer finds the listings that already have the content of some reports. [Client] is one.
+// ReportComparer finds existing listings that match reports. [Client] implements it.
 type ReportComparer interface {
 	CompareReports(context.Context, *risk.Comparison) (risk.Compared, error)
 }
 
-// CompareReports asks a node for the listings that already have the content of some reports.
+// CompareReports asks a node which reports match an existing listing.
 func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison) (risk.Compared, error) {
-	in := &apiv1.CompareReportsRequest{Comparison: comparison.Encode()}
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CompareReportsResponse, error) {
-		return apiv1.NewRegistryClient(conn).CompareReports(ctx, in)
+	request := &apiv1.CompareReportsRequest{Comparison: comparison.Encode()}
+	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CompareReportsResponse, error) {
+		return apiv1.NewRegistryClient(conn).CompareReports(ctx, request)
 	})
-	result := risk.Compared{Size: out.GetSize(), Time: out.GetTimeMs()}
-	for _, m := range out.GetMatches() {
-		result.Matches = append(result.Matches, risk.Match{Index: int(m.Index), Listing: risk.ListingID{Leaf: m.Leaf, Item: uint16(m.Item)}, Extends: m.Extends})
+	result := risk.Compared{Size: response.GetSize(), Time: response.GetTimeMs()}
+	for _, match := range response.GetMatches() {
+		result.Matches = append(result.Matches, risk.Match{Index: int(match.Index), Listing: risk.ListingID{Leaf: match.Leaf, Item: uint16(match.Item)}, Extends: match.Extends})
 	}
 	return result, err
 }
 
 const (
-	// minExtended is the smallest number of listings for which an extension is worth a command.
+	// minExtended is the fewest listings that justify an Extend command.
 	minExtended = 32
-	// comparisonsInFlight is the number of comparisons that run while the import reads on.
+	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery saves work for a new list. After so many commands without unchanged records, only one of so many is
-	// compared.
+	// sampleEvery reduces wasted comparisons for a new list. After sampleEvery misses, only one
+	// command in sampleEvery is compared.
 	sampleEvery = 8
-	// maxDates is the largest number of different pairs of expiry and source date among the waiting records.
+	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
 )
 
-// maxWaitingItems bounds the memory of an import. If so many identifiers wait, the import sends them before it
-// reads on. It is a variable for tests.
+// maxWaitingItems bounds memory use. The buffer is flushed when it holds this many identifiers.
+// Tests override it.
 var maxWaitingItems = 1 << 21
 
-// comparedCommand is a command that a node compares. The channel done is closed when result and err are set.
+// comparedCommand is a command being compared. done is closed once result and err are set.
 type comparedCommand struct {
 	*pendingCommand
 	result risk.Compared
@@ -62,46 +63,47 @@ type comparedCommand struct {
 	done   chan struct{}
 }
 
-// comparisons is the part of [importRun] that compares commands before they are sent. Only the reading goroutine
-// uses it.
+// comparisons is the comparison state of an [importRun]. Only the reading goroutine uses it.
 type comparisons struct {
-	comparing []*comparedCommand // in the order of the list
-	submitted int                // number of commands that were added to comparing
-	misses    int                // number of commands that were sent as reports since records last waited
-	waiting   *waitingImport     // nil if no record waits
+	comparing []*comparedCommand // in file order
+	submitted int                // total commands added to comparing
+	misses    int                // commands sent directly since buffering last started
+	waiting   *waitingImport     // nil unless buffering
 
-	// comparedSize and comparedTime describe the oldest state that was compared since waiting records were last sent.
-	// The size is zero before the first comparison.
+	// comparedSize and comparedTime identify the oldest ledger state compared against since the
+	// last flush. comparedSize is zero before the first comparison.
 	comparedSize uint64
 	comparedTime int64
 }
 
-// waitingImport has the records that wait for the end of the list, and the listings that are then extended.
+// waitingImport holds the buffered records and the listings to extend.
 type waitingImport struct {
 	records *waitingRecords
 	items   int
-	// isSent has a value for each record. It is true if the record has to be sent as a report.
-	isSent []bool
+	// needsReport[i] is true if record i must be sent as a full report.
+	needsReport []bool
 
-	// extensions has two elements for each pair of dates. The second has the listings that the dates extend.
+	// extensions has two entries per (expiry, source date) pair. The second holds the listings
+	// whose expiry actually moves, and the first holds the rest.
 	extensions []extension
-	indexOf    map[[2]int64]int16 // of the first of the two, by expiry and source date
-	// extensionOf has the index of an extension for the hash of each [listingKey] of a waiting record. The index is
-	// noExtension if a record with this key is sent as a report. If two keys have the same hash, a record may be sent
-	// although it has not changed.
+	indexOf    map[[2]int64]int16 // maps a date pair to its first entry in extensions
+	// extensionOf maps the hash of a buffered [listingKey] to an index in extensions, or to
+	// noExtension if it is sent as a report. A hash collision only causes an unchanged record to be
+	// resent.
 	extensionOf map[uint64]int16
 	seed        maphash.Seed
 
-	// extending counts the extensions in flight. They change the next fields, under the mutex of the import.
+	// extending tracks the Extend commands in flight. They update the fields below while holding
+	// importRun.mu.
 	extending   sync.WaitGroup
-	notExtended []uint32 // numbers of records whose listings were not extended
+	notExtended []uint32 // records whose listings were not extended
 	extendErr   error
 }
 
 const noExtension = -1
 
-// submit sends a command, or has it compared first. isLast is true at the end of the list. A list that fits into
-// one command is not compared.
+// submit sends a command, comparing it first if possible. isLast marks the end of the file. A file
+// that fits into one command is not compared.
 func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	if run.Comparer == nil && len(run.comparing) == 0 && run.waiting == nil || isLast && run.submitted == 0 {
 		run.send(command)
@@ -123,11 +125,11 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	return run.sendWaiting(false)
 }
 
-// finishComparisons waits for the oldest comparisons, until no more than keep are left. Their commands are sent, or
-// their records begin to wait. If a node cannot compare, for example because it is older, the rest of the list is
-// sent as reports.
-func (run *importRun) finishComparisons(keep int) error {
-	for len(run.comparing) > keep {
+// finishComparisons waits for the oldest comparisons until at most maxPending remain, and sends or
+// buffers their commands. If a comparison fails, for example on an older node, the rest of the file
+// is sent as reports.
+func (run *importRun) finishComparisons(maxPending int) error {
+	for len(run.comparing) > maxPending {
 		command := run.comparing[0]
 		<-command.done
 		run.comparing = run.comparing[1:]
@@ -151,22 +153,23 @@ func (run *importRun) finishComparisons(keep int) error {
 	return run.ctx.Err()
 }
 
-// usableMatches returns the matches by the index of their items. All extensions name the oldest state that was
-// compared, so they cannot extend a listing that is newer.
+// usableMatches returns the matches by item index. It drops listings newer than comparedSize,
+// because every Extend command refers to that ledger state.
 func (run *importRun) usableMatches(result *risk.Compared) map[int]risk.Match {
 	if result.Size > 0 && (run.comparedSize == 0 || result.Size < run.comparedSize) {
 		run.comparedSize, run.comparedTime = result.Size, result.Time
 	}
 	matches := make(map[int]risk.Match, len(result.Matches))
-	for _, m := range result.Matches {
-		if m.Listing.Leaf < run.comparedSize {
-			matches[m.Index] = m
+	for _, match := range result.Matches {
+		if match.Listing.Leaf < run.comparedSize {
+			matches[match.Index] = match
 		}
 	}
 	return matches
 }
 
-// startWaiting opens the temporary file. If that fails, the rest of the list is sent as reports.
+// startWaiting starts buffering in a temporary file. If that fails, the rest of the file is sent as
+// reports.
 func (run *importRun) startWaiting() {
 	records, err := newWaitingRecords()
 	if err != nil {
@@ -174,11 +177,11 @@ func (run *importRun) startWaiting() {
 		return
 	}
 	run.misses = 0
-	run.waitForCommands() // an extension must not overtake them
+	run.waitForCommands() // extensions must not overtake earlier commands
 	run.waiting = &waitingImport{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
 }
 
-// stopComparing waits for the comparisons of an import that has ended early, and drops the waiting records.
+// stopComparing waits for outstanding comparisons and discards the buffer.
 func (run *importRun) stopComparing() {
 	for _, command := range run.comparing {
 		<-command.done
@@ -189,29 +192,29 @@ func (run *importRun) stopComparing() {
 	run.comparing, run.waiting = nil, nil
 }
 
-// addCommand adds the records of a command.
+// addCommand buffers the records of a command.
 func (w *waitingImport) addCommand(command *pendingCommand, matches map[int]risk.Match) error {
-	for from, to := 0, 0; from < len(command.items); from = to {
-		to = reportEnd(command.items, from)
+	for start, end := 0, 0; start < len(command.items); start = end {
+		end = reportEnd(command.items, start)
 		index := int16(noExtension)
-		m, hasMatch := matches[from]
-		if item := &command.items[from]; hasMatch {
-			index = w.findExtension(item.Expiry, item.SourceDate, m.Extends)
+		match, hasMatch := matches[start]
+		if item := &command.items[start]; hasMatch {
+			index = w.findExtension(item.Expiry, item.SourceDate, match.Extends)
 		}
-		if index = w.recordKeys(command.keys[from:to], index); index != noExtension {
+		if index = w.recordKeys(command.keys[start:end], index); index != noExtension {
 			e := &w.extensions[index]
-			e.listings = append(e.listings, matchedListing{leaf: m.Listing.Leaf, item: m.Listing.Item, size: uint8(to - from), record: uint32(len(w.isSent))})
+			e.listings = append(e.listings, matchedListing{leaf: match.Listing.Leaf, item: match.Listing.Item, size: uint8(end - start), record: uint32(len(w.needsReport))})
 		}
-		w.isSent, w.items = append(w.isSent, index == noExtension), w.items+to-from
-		if err := w.records.add(command.lines[from], command.items[from:to], command.bodies[from:to]); err != nil {
+		w.needsReport, w.items = append(w.needsReport, index == noExtension), w.items+end-start
+		if err := w.records.add(command.lines[start], command.items[start:end], command.bodies[start:end]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// findExtension returns the index of the extension with these dates, and adds it if it is new. It returns
-// noExtension if there are too many.
+// findExtension returns the index of the extension for these dates, creating it if needed. It
+// returns noExtension once maxDates is reached.
 func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) int16 {
 	key := [2]int64{expiry, sourceDate}
 	index, isKnown := w.indexOf[key]
@@ -229,13 +232,13 @@ func (w *waitingImport) findExtension(expiry, sourceDate int64, extends bool) in
 	return index
 }
 
-// recordKeys records the keys of a record that belongs to the extension with this index, and returns the index.
-// It returns noExtension if an earlier record with one of the keys is sent as a report or has other dates,
-// because the order of the two records then matters.
+// recordKeys assigns a record's keys to an extension and returns its index. If an earlier record
+// with the same key is a report or has different dates, their order matters, so recordKeys returns
+// noExtension.
 func (w *waitingImport) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {
-		key.origin = risk.Origin{} // a report can take over a listing that has no named source
+		key.origin = risk.Origin{} // a report can replace a listing without a source
 		hashes[i] = maphash.Comparable(w.seed, key)
 		if earlier, isKnown := w.extensionOf[hashes[i]]; isKnown && (earlier == noExtension || earlier/2 != index/2) {
 			index = noExtension

@@ -10,18 +10,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NeedsAuditor reports whether an auditor has to sign an act on a complaint together with the hub. An act is an
-// answer, a decision or another step. The auditor is needed if the act decides about a listing that the hub has made
-// itself.
+// NeedsAuditor reports whether an auditor must cosign an action on a complaint. This is the case
+// when the hub decides a complaint about its own listing.
 func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 	return c.Reporter == hub && slices.Contains([]risk.ComplaintAct{risk.Uphold, risk.Amend, risk.Overturn}, act)
 }
 
-// PrepareAct prepares an act on a complaint, and encrypts its words (its text and the list of its documents). The
-// words can then be read by the reporter of the listing, the filer of the complaint, the hub, the acting institution,
-// the institutions of all cosigners, and [Sealer.Auditors]. The result without lists the readers that have no
-// sealing key, so they cannot read the words.
-func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words Words) (act Answering, without []string, err error) {
+// PrepareAct prepares an action on a complaint and encrypts its text and document list. The readers
+// are the listing's reporter, the complaint's filer, the hub, the acting institution, any
+// cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out because they have
+// no encryption key.
+func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, words Words) (act Answering, keyless []string, err error) {
 	act.ComplaintAnswer = answer
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, nil, err
@@ -32,13 +31,12 @@ func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.Comp
 			readers = append(readers, signer.Reporter.String())
 		}
 	}
-	act.Words, without, err = s.Seal(words, readers...)
-	return act, without, err
+	act.Words, keyless, err = s.Seal(words, readers...)
+	return act, keyless, err
 }
 
-// PrepareShare prepares an act that makes the words of a complaint readable for more institutions. It
-// encrypts the keys of the words for the newest key of the profile's institution, for the hub, and
-// for the given institutions that have a key.
+// PrepareShare prepares an action that lets more institutions decrypt a complaint. It re-encrypts
+// the content keys for our newest key, for the hub, and for each of others that has a key.
 func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) (act Answering, err error) {
 	act.Act = risk.Share
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
@@ -56,31 +54,31 @@ func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) 
 	return act, err
 }
 
-// ActResult is the result of an act on a complaint.
+// ActResult is the result of an action on a complaint.
 type ActResult struct {
 	Answering
-	Listing string // id of the listing that the complaint is about
-	Refusal string // empty if the act was accepted
+	Listing string // ID of the disputed listing
+	Refusal string // empty if the action was accepted
 }
 
-// SendActs sends acts on complaints. Each command has as many acts as it can hold. The result size is
-// the ledger size after the last command.
-func SendActs(ctx context.Context, to Sender, list ...Answering) (acted []ActResult, size uint64, err error) {
-	for part := range slices.Chunk(list, risk.MaxItems) {
-		receipt, err := AnswerComplaints(ctx, to, part)
+// SendActs sends actions on complaints in as few commands as possible. size is the ledger size
+// after the last command.
+func SendActs(ctx context.Context, sender Sender, list ...Answering) (results []ActResult, size uint64, err error) {
+	for batch := range slices.Chunk(list, risk.MaxItems) {
+		receipt, err := AnswerComplaints(ctx, sender, batch)
 		if err != nil {
-			return acted, size, err
+			return results, size, err
 		}
 		size = receipt.GetLeaf() + 1
 		for i, outcome := range receipt.GetOutcomes() {
-			acted = append(acted, ActResult{part[i], outcome.Listing, outcome.Refusal})
+			results = append(results, ActResult{batch[i], outcome.Listing, outcome.Refusal})
 		}
 	}
-	return acted, size, nil
+	return results, size, nil
 }
 
-// ExplainActRefusal explains in both languages why an act on a complaint was refused. It returns nil for refusals of
-// new complaints, because callers explain these already.
+// ExplainActRefusal returns a bilingual explanation of why an action was refused. It returns nil
+// for refusals that also apply to new complaints, which callers already explain.
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():
@@ -93,8 +91,7 @@ func ExplainActRefusal(name string) error {
 	return nil
 }
 
-// AcceptableComplaints returns the complaints that can be sent, because the network is not known to refuse
-// them.
+// AcceptableComplaints returns the complaints that have no known refusal.
 func AcceptableComplaints(list []Objection) (complaints []Complaining) {
 	for _, objection := range list {
 		if objection.Refusal == "" {
@@ -110,30 +107,28 @@ type HubNode interface {
 	Profile() *Profile
 }
 
-// FileComplaints files complaints.
+// FileComplaints files complaints in one of two ways.
 //
-// An institution passes its complaints to the hub, and the hub opens them, so that no other
-// institution learns which institution complains. The result node is then the name of the hub's
-// node that has received them.
+// Normally it passes them to the hub (the network operator), which opens them on the institution's
+// behalf so that the filer stays anonymous. node is then the hub node that received them.
 //
-// The hub itself sends its complaints to the ledger. If direct is set, any other institution does
-// so, too, under its own reporting id. The result size is then the size of the ledger, and the list
-// has the reasons for which the network has refused complaints.
-func FileComplaints(ctx context.Context, to HubNode, author *Author, list []Objection, direct bool) (node string, size uint64, err error) {
+// If direct is set, or the caller is the hub, it writes them to the ledger under the caller's own
+// ID. size is then the new ledger size, and any refusals are recorded in list.
+func FileComplaints(ctx context.Context, hub HubNode, author *Author, list []Objection, direct bool) (node string, size uint64, err error) {
 	complaints := AcceptableComplaints(list)
 	switch {
 	case len(complaints) == 0:
 		return "", 0, nil
-	case direct || to.Profile().Role() == identity.RoleHub:
+	case direct || hub.Profile().Role() == identity.RoleHub:
 		size, err = openComplaints(ctx, author, list)
 	default:
-		node, err = to.PassToHub(ctx, RequestOf(author.Network, to.Profile().Reporter, complaints))
+		node, err = hub.PassToHub(ctx, RequestOf(author.Network, hub.Profile().Reporter, complaints))
 	}
 	return node, size, err
 }
 
-// openComplaints opens complaints, and adds the refusals of the network to the list. A refused complaint has no
-// receipt.
+// openComplaints writes complaints to the ledger. For each refused complaint, it sets Refusal and
+// clears Receipt.
 func openComplaints(ctx context.Context, author Sender, list []Objection) (size uint64, err error) {
 	receipt, err := Complain(ctx, author, AcceptableComplaints(list))
 	if err != nil {
@@ -152,38 +147,38 @@ func openComplaints(ctx context.Context, author Sender, list []Objection) (size 
 	return receipt.GetLeaf() + 1, nil
 }
 
-// HandledRequest is the result of a request that an institution has passed to the hub.
+// HandledRequest is the result of [HandleRequest].
 type HandledRequest struct {
-	Opened []Objection // without receipts, which only the institution has
+	Opened []Objection // without receipts; only the filer knows them
 	Acts   []ActResult
 	Size   uint64 // ledger size; zero if nothing was sent
 }
 
-// HandleRequest opens the complaints of a request at the hub, and sends the acts of the request. If
-// the acts fail, the result still has the complaints that were opened.
-func HandleRequest(ctx context.Context, author *Author, text []byte) (out HandledRequest, err error) {
+// HandleRequest is run by the hub. It opens the complaints in a request and then sends its actions.
+// If the actions fail, the result still includes the opened complaints.
+func HandleRequest(ctx context.Context, author *Author, text []byte) (result HandledRequest, err error) {
 	request, list, err := ParseComplaintRequest(text, author.Network)
 	if err != nil {
-		return out, err
+		return result, err
 	}
 	acts, err := request.Answerings()
 	if err != nil {
-		return out, err
+		return result, err
 	}
 	if len(list) > 0 {
 		opened := make([]Objection, len(list))
 		for i := range list {
 			opened[i].Complaining = list[i]
 		}
-		if out.Size, err = openComplaints(ctx, author, opened); err != nil {
-			return out, err
+		if result.Size, err = openComplaints(ctx, author, opened); err != nil {
+			return result, err
 		}
-		out.Opened = opened
+		result.Opened = opened
 	}
 	if len(acts) > 0 {
 		var size uint64
-		out.Acts, size, err = SendActs(ctx, author, acts...)
-		out.Size = max(out.Size, size)
+		result.Acts, size, err = SendActs(ctx, author, acts...)
+		result.Size = max(result.Size, size)
 	}
-	return out, err
+	return result, err
 }

@@ -50,7 +50,7 @@ func TestRefusalsBelongToTheirComplaints(t *testing.T) {
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
 	list := makeObjections(1, 2, 3, 4)
-	list[1].Refusal, list[1].Receipt = risk.Ended.String(), "" // the refusal is known before the complaint is sent
+	list[1].Refusal, list[1].Receipt = risk.Ended.String(), "" // refused before sending
 	size, err := openComplaints(t.Context(), author, list)
 	if err != nil || size != 42 {
 		t.Fatalf("size %d, %v", size, err)
@@ -90,7 +90,7 @@ func TestHubHandlesComplaintsAndAnswersOfRequest(t *testing.T) {
 		t.Errorf("opened %+v", handled.Opened)
 	}
 	if len(handled.Acts) != 1 || handled.Acts[0].Complaint != id || handled.Acts[0].Act != risk.SendPapers || handled.Acts[0].Refusal != "" {
-		t.Errorf("acted %+v", handled.Acts)
+		t.Errorf("got acts %+v", handled.Acts)
 	}
 	if handled, err := HandleRequest(t.Context(), &Author{Network: risk.Hash{8}, To: network}, text); err == nil || handled.Size != 0 || len(network.sent) != 2 {
 		t.Errorf("a request for another network: %+v, %v", handled, err)
@@ -109,9 +109,9 @@ func TestWordsAreSealedForAllSigners(t *testing.T) {
 	s := &Sealer{Hub: ids["hub"], Own: ids["hub"], keys: map[string][]byte{ids["hub"]: hubKey, ids["filer"]: filerKey, ids["signing"]: signingKey, ids["other"]: otherKey}}
 	author := (&Author{Reporter: risk.ID{1}}).DraftingWith(risk.Signer{Reporter: risk.ID{3}}, risk.Signer{Reporter: risk.ID{5}})
 	c := &apiv1.Complaint{Id: risk.ID{9}.String(), Reporter: ids["hub"], Filer: ids["filer"]}
-	answering, without, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, Words{Text: "two victims"})
-	if err != nil || answering.Complaint != (risk.ID{9}) || answering.Act != risk.Uphold || !slices.Equal(without, []string{ids["keyless"]}) {
-		t.Fatalf("%+v, without %q, %v", answering, without, err)
+	answering, keyless, err := s.PrepareAct(author, c, risk.ComplaintAnswer{Act: risk.Uphold}, Words{Text: "two victims"})
+	if err != nil || answering.Complaint != (risk.ID{9}) || answering.Act != risk.Uphold || !slices.Equal(keyless, []string{ids["keyless"]}) {
+		t.Fatalf("%+v, without %q, %v", answering, keyless, err)
 	}
 	for _, reader := range []struct {
 		name    string
@@ -154,8 +154,7 @@ func (p *fakeHubNode) PassToHub(_ context.Context, r *ComplaintRequest) (string,
 
 func (p *fakeHubNode) Profile() *Profile { return &Profile{Reporter: "2"} }
 
-// miscountingNetwork is a network whose receipts do not have one outcome for each item of the
-// command.
+// miscountingNetwork returns receipts with the wrong number of outcomes.
 type miscountingNetwork struct {
 	refusingNetwork
 	outcomes int
@@ -174,8 +173,8 @@ func TestReceiptNeedsOutcomeForEachAct(t *testing.T) {
 	act := Answering{Words: risk.NewBody(nil)}
 	for _, outcomes := range []int{0, 1, 3} {
 		author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: &miscountingNetwork{outcomes: outcomes}, Keys: []ed25519.PrivateKey{key}}
-		if acted, _, err := SendActs(t.Context(), author, act, act); err == nil || len(acted) > 0 {
-			t.Errorf("two acts and %d outcomes: %v, %v", outcomes, acted, err)
+		if results, _, err := SendActs(t.Context(), author, act, act); err == nil || len(results) > 0 {
+			t.Errorf("two acts and %d outcomes: %v, %v", outcomes, results, err)
 		}
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ComplaintRequest has complaints that an institution asks the hub to open, and acts on complaints
-// that the hub has opened for it. Because the hub opens them, no other institution learns which
-// institution complains. A request is sent as a file or from node to node.
+// ComplaintRequest asks the hub (the network operator) to open complaints, or to act on them, on an
+// institution's behalf. This hides the filer from other institutions. A request travels as a file
+// or from node to node.
 type ComplaintRequest struct {
 	Version    int               `json:"risknet_complaint_request"`
 	Network    string            `json:"network"`
@@ -25,8 +25,8 @@ type ComplaintRequest struct {
 	Answers    []AnswerToSend    `json:"answers,omitempty"`
 }
 
-// AnswerToSend is an act on a complaint that the hub has opened for the institution. The receipt
-// proves that the institution may act on the complaint.
+// AnswerToSend is an action on a complaint that the hub opened for the institution. The receipt is
+// a secret that authorizes the action.
 type AnswerToSend struct {
 	Receipt string `json:"receipt"`
 	Act     string `json:"act"` // send_papers or cancel
@@ -34,7 +34,7 @@ type AnswerToSend struct {
 	Salt    []byte `json:"salt"`
 }
 
-// Answerings returns the acts of a request, in the form in which the hub sends them.
+// Answerings converts the request's actions to the form that the hub sends.
 func (r *ComplaintRequest) Answerings() (list []Answering, err error) {
 	for i, answer := range r.Answers {
 		var a Answering
@@ -55,12 +55,12 @@ func (r *ComplaintRequest) Answerings() (list []Answering, err error) {
 	return list, nil
 }
 
-// ValidatePassedAct returns an error if the hub cannot do an act for the institution that has filed a
-// complaint, because nobody has asked for papers or because the complaint has ended.
+// ValidatePassedAct returns an error if the filer's action is not possible: the complaint has
+// ended, or papers are sent that nobody requested.
 func ValidatePassedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	state, err := risk.ParseComplaintState(c.State)
 	switch {
-	case err != nil: // the hub may know this state, which a later version has added
+	case err != nil: // a newer state; let the hub decide
 		return nil
 	case state.Closed():
 		return bilingual.Errorf("该异议申诉已结束，无法再补充材料或撤回", "receipt: the complaint has ended, so no papers can be sent and it cannot be cancelled")
@@ -71,7 +71,7 @@ func ValidatePassedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	return nil
 }
 
-// VerifyReceipt returns an error if a text is not the receipt of the given complaint.
+// VerifyReceipt returns an error if receipt does not belong to the complaint.
 func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	id, err := ParseReceipt(receipt)
 	if err == nil && id.String() != c.Id {
@@ -80,23 +80,22 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	return err
 }
 
-// PassAct asks the hub to do an act on a complaint that it has opened for the institution. The
-// receipt proves that the institution may act on the complaint. PassAct returns the name of the
-// hub's node that has received the request.
-func (s *Sealer) PassAct(ctx context.Context, to HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, w Words) (node string, err error) {
+// PassAct asks the hub to act on a complaint that it opened for us. The receipt authorizes the
+// action. PassAct returns the name of the hub node that received the request.
+func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, words Words) (node string, err error) {
 	if err := errors.Join(VerifyReceipt(c, receipt), ValidatePassedAct(c, act)); err != nil {
 		return "", err
 	}
-	body, _, err := s.Seal(w, c.Reporter)
+	body, _, err := s.Seal(words, c.Reporter)
 	if err != nil {
 		return "", err
 	}
-	request := RequestOf(network, to.Profile().Reporter, nil)
+	request := RequestOf(network, hub.Profile().Reporter, nil)
 	request.Answers = []AnswerToSend{{Receipt: receipt, Act: act.String(), Words: body.Data, Salt: body.Salt[:]}}
-	return to.PassToHub(ctx, request)
+	return hub.PassToHub(ctx, request)
 }
 
-// ComplaintToOpen is a complaint in a request. Its words are already sealed.
+// ComplaintToOpen is a complaint in a request. Words is its encrypted text.
 type ComplaintToOpen struct {
 	ID      string `json:"id"`
 	Listing string `json:"listing"`
@@ -105,7 +104,8 @@ type ComplaintToOpen struct {
 	Salt    []byte `json:"salt"`
 }
 
-// PassToHub sends a request through the client's own node to a node of the hub, and returns the name of the hub's node.
+// PassToHub sends a request to the hub through our own node. It returns the name of the hub node
+// that received it.
 func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node string, err error) {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -115,11 +115,11 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	if err != nil {
 		return "", err
 	}
-	in := &apiv1.PassToHubRequest{}
+	request := &apiv1.PassToHubRequest{}
 	for _, complaint := range r.Complaints {
-		in.Complaints, in.Listings = append(in.Complaints, complaint.ID), append(in.Listings, complaint.Listing)
+		request.Complaints, request.Listings = append(request.Complaints, complaint.ID), append(request.Listings, complaint.Listing)
 	}
-	node, err = c.sendLetter(ctx, network.Hub, text, in)
+	node, err = c.sendLetter(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
 		err = bilingual.Errorf("%v；请用 --request 写入文件，交给清算机构", "%w; write a file with --request", err)
 	}
@@ -129,9 +129,8 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 // ErrNoHubKey means that the hub has no sealing key, so a request cannot be encrypted for it.
 var ErrNoHubKey = bilingual.Errorf("清算机构尚未登记加密密钥，无法向其发送加密内容", "request: the hub has no sealing key yet, so nothing can be encrypted for it")
 
-// sendLetter encrypts a text for the hub, and sends it in a request, which already has its other
-// fields.
-func (c *Client) sendLetter(ctx context.Context, hub string, text []byte, in *apiv1.PassToHubRequest) (node string, err error) {
+// sendLetter encrypts text for the hub, stores it in request, and sends the request.
+func (c *Client) sendLetter(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
 	keys, _, err := c.SealingKeys(ctx)
 	if err != nil {
 		return "", err
@@ -139,27 +138,25 @@ func (c *Client) sendLetter(ctx context.Context, hub string, text []byte, in *ap
 	if keys[hub] == nil {
 		return "", ErrNoHubKey
 	}
-	if in.Sealed, err = sealed.SealLetter(text, keys[hub]); err != nil {
+	if request.Sealed, err = sealed.SealLetter(text, keys[hub]); err != nil {
 		return "", err
 	}
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassToHubResponse, error) {
-		return apiv1.NewComplaintsClient(conn).PassToHub(ctx, in)
+		return apiv1.NewComplaintsClient(conn).PassToHub(ctx, request)
 	})
 	return out.GetNode(), err
 }
 
-// PassedRequest is a request that an institution has passed to the hub and that the hub has not
-// handled yet.
+// PassedRequest is a request that is waiting to be handled by the hub.
 type PassedRequest struct {
 	ID          string
-	Institution string // institution whose node has sent the request
+	Institution string // the sender
 	Text        []byte // for [ParseComplaintRequest]
-	Err         error  // why the request cannot be decrypted
+	Err         error  // set if decryption failed
 	sentAt      int64
 }
 
-// PassedToHub returns the requests that wait for the hub, and removes the requests whose ids are in
-// handled.
+// PassedToHub removes the requests whose IDs are in handled, and returns those still waiting.
 func (c *Client) PassedToHub(ctx context.Context, handled ...string) (list []PassedRequest, err error) {
 	return c.passedToHub(ctx, "", handled)
 }

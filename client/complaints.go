@@ -20,8 +20,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words are the text of a complaint or of an answer to a complaint, and a list of its documents.
-// They are sent encrypted.
+// Words is the content of a complaint or a reply: a text and a list of documents. It is always sent
+// encrypted.
 type Words struct {
 	Text   string  `json:"text,omitempty"`
 	Papers []Paper `json:"papers,omitempty"`
@@ -34,95 +34,95 @@ type Paper struct {
 	Holder string `json:"holder,omitempty"` // institution or office that has the document
 }
 
-// Complaint returns the complaint with an id. Its words are still encrypted.
+// Complaint returns the complaint with the given ID, still encrypted. The node must have at least
+// size ledger entries.
 func (c *Client) Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error) {
 	return c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id, MinSize: size})
 }
 
-// ComplaintOf returns the complaint for a receipt, with its state and deadlines but without its
-// words.
+// ComplaintOf returns the state and deadlines of the complaint that receipt belongs to. It omits
+// the texts.
 func (c *Client) ComplaintOf(ctx context.Context, receipt string) (*apiv1.Complaint, error) {
 	id, err := ParseReceipt(receipt)
 	if err != nil {
 		return nil, err
 	}
-	found, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
+	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
 	if call, ok := errors.AsType[*CallError](err); ok && call.IsNotFound() {
 		return nil, errors.New("receipt: no complaint has it; the hub may not have opened it yet, or a digit is wrong, or it ended more than half a year ago")
 	}
-	if found != nil {
-		for _, step := range found.Steps {
+	if complaint != nil {
+		for _, step := range complaint.Steps {
 			step.Words = nil
 		}
 	}
-	return found, err
+	return complaint, err
 }
 
-func (c *Client) complaint(ctx context.Context, in *apiv1.GetComplaintRequest) (*apiv1.Complaint, error) {
+func (c *Client) complaint(ctx context.Context, request *apiv1.GetComplaintRequest) (*apiv1.Complaint, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Complaint, error) {
-		return apiv1.NewComplaintsClient(conn).GetComplaint(ctx, in)
+		return apiv1.NewComplaintsClient(conn).GetComplaint(ctx, request)
 	})
 }
 
-// Complaints calls visit for each page of the complaints that match a filter. Complaints with the earliest deadline
-// come first. Complaints returns at the filter's limit or after the last complaint. The result next is the cursor
-// after the last page, and is empty after the last complaint.
+// Complaints calls visit for each page of matching complaints, earliest deadline first. It stops at
+// the filter's limit. next is the cursor for resuming, or "" if there are no more complaints.
 func (c *Client) Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (next string, err error) {
-	in := proto.CloneOf(filter)
+	request := proto.CloneOf(filter)
 	for {
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListComplaintsResponse, error) {
-			return apiv1.NewComplaintsClient(conn).ListComplaints(ctx, in)
+		response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListComplaintsResponse, error) {
+			return apiv1.NewComplaintsClient(conn).ListComplaints(ctx, request)
 		})
 		if err == nil {
-			err = visit(out)
+			err = visit(response)
 		}
 		if err != nil {
-			return in.After, err
+			return request.After, err
 		}
-		in.After = out.Next
+		request.After = response.Next
 		if filter.Limit > 0 {
-			in.Limit -= min(in.Limit, uint32(len(out.Complaints)))
+			request.Limit -= min(request.Limit, uint32(len(response.Complaints)))
 		}
-		if out.Next == "" || filter.Limit > 0 && in.Limit == 0 {
-			return out.Next, nil
+		if response.Next == "" || filter.Limit > 0 && request.Limit == 0 {
+			return response.Next, nil
 		}
 	}
 }
 
-// ComplaintRefusals returns for each listing the reason why the network would refuse a complaint
-// about it now. The reason is empty if the network would accept the complaint.
+// ComplaintRefusals returns, for each listing, why a complaint about it would be refused now. An
+// empty string means that it would be accepted.
 func (c *Client) ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error) {
-	out, err := c.sealingKeysOf(ctx, listings)
-	return out.GetRefusals(), err
+	response, err := c.sealingKeysOf(ctx, listings)
+	return response.GetRefusals(), err
 }
 
-// SealingKeys returns the public keys with which words are encrypted, by the reporting ids of their readers (the
-// pseudonyms of institutions in the ledger). It also returns the reporter of each given listing. The reporter is
-// empty if the listing is not known.
+// SealingKeys returns the institutions' public encryption keys, by reporter ID. A reporter ID is an
+// institution's pseudonym in the ledger. SealingKeys also returns the reporter of each given
+// listing, or "" for an unknown listing.
 func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error) {
-	out, err := c.sealingKeysOf(ctx, listings)
+	response, err := c.sealingKeysOf(ctx, listings)
 	keys = map[string][]byte{}
-	for _, k := range out.GetKeys() {
+	for _, k := range response.GetKeys() {
 		if k.Algorithm == uint32(risk.HPKE1) { // newer programs may use other algorithms
 			keys[k.Reporter] = k.Public
 		}
 	}
-	return keys, out.GetReporters(), err
+	return keys, response.GetReporters(), err
 }
 
 func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (*apiv1.SealingKeysResponse, error) {
-	in := &apiv1.SealingKeysRequest{}
+	request := &apiv1.SealingKeysRequest{}
 	for _, id := range listings {
-		in.Listings = append(in.Listings, id.String())
+		request.Listings = append(request.Listings, id.String())
 	}
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.SealingKeysResponse, error) {
-		return apiv1.NewComplaintsClient(conn).SealingKeys(ctx, in)
+		return apiv1.NewComplaintsClient(conn).SealingKeys(ctx, request)
 	})
 }
 
-// Seal encrypts words for the readers that have a sealing key. The result without lists the other readers. Personal
-// numbers in the words are masked.
-func Seal(w Words, keys map[string][]byte, readers ...string) (body risk.Body, without []string, err error) {
+// Seal masks the personal numbers in w and encrypts it for the readers. keyless lists the readers
+// that were left out because they have no key.
+func Seal(w Words, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
 	w.Text = mask.Text(w.Text)
 	w.Papers = slices.Clone(w.Papers)
 	for i := range w.Papers {
@@ -131,27 +131,27 @@ func Seal(w Words, keys map[string][]byte, readers ...string) (body risk.Body, w
 	if w.Text == "" && len(w.Papers) == 0 {
 		return risk.NewBody(nil), nil, nil
 	}
-	var public [][]byte
+	var publicKeys [][]byte
 	slices.Sort(readers)
 	for _, reader := range slices.Compact(readers) {
 		if key := keys[reader]; key != nil {
-			public = append(public, key)
+			publicKeys = append(publicKeys, key)
 		} else if reader != "" {
-			without = append(without, reader)
+			keyless = append(keyless, reader)
 		}
 	}
-	if len(public) == 0 {
-		return body, without, errors.New("note: none of its readers has a sealing key yet, so it cannot be sent; leave the note out, or ask the hub to run risknet key seal")
+	if len(publicKeys) == 0 {
+		return body, keyless, errors.New("note: none of its readers has a sealing key yet, so it cannot be sent; leave the note out, or ask the hub to run risknet key seal")
 	}
 	text, err := json.Marshal(w)
 	if err != nil {
-		return body, without, err
+		return body, keyless, err
 	}
-	data, err := sealed.Seal(text, public...)
-	return risk.NewBody(data), without, err
+	data, err := sealed.Seal(text, publicKeys...)
+	return risk.NewBody(data), keyless, err
 }
 
-// OpenWords decrypts words with the profile's sealing keys. It returns nil if the body is empty.
+// OpenWords decrypts body with the profile's keys. It returns nil if body is empty.
 func (p *Profile) OpenWords(body []byte) (*Words, error) {
 	if len(body) == 0 {
 		return nil, nil
@@ -167,52 +167,51 @@ func (p *Profile) OpenWords(body []byte) (*Words, error) {
 	return parseWords(text)
 }
 
-// NewReceipt makes a random receipt. It also returns the id of the complaint, which is computed
-// from the receipt.
+// NewReceipt generates a receipt, the random secret given to the complainant. It also returns the
+// complaint ID derived from it.
 func NewReceipt() (receipt string, id risk.ID) {
 	var random risk.ID
 	_, _ = rand.Read(random[:]) // Read never returns an error
 	return random.String(), risk.ComplaintID(random)
 }
 
-// Complaining is a complaint that is ready to be sent, with its encrypted words.
+// Complaining is an encrypted complaint that is ready to send.
 type Complaining struct {
 	risk.Filing
 	Words risk.Body
 }
 
-// Complain opens complaints with one command. The outcomes of the receipt are in the order of the
-// complaints.
-func Complain(ctx context.Context, to Sender, list []Complaining) (*apiv1.Receipt, error) {
-	p, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
+// Complain opens complaints in one command. The returned outcomes are in the order of list.
+func Complain(ctx context.Context, sender Sender, list []Complaining) (*apiv1.Receipt, error) {
+	params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
-		p.Filings = append(p.Filings, list[i].Filing)
+		params.Filings = append(params.Filings, list[i].Filing)
 		items, bodies = appendWords(items, bodies, list[i].Words)
 	}
-	return to.Do(ctx, p, items, bodies)
+	return sender.Do(ctx, params, items, bodies)
 }
 
-// Answering is an act on a complaint that is ready to be sent, with its encrypted words.
+// Answering is an encrypted action on a complaint that is ready to send.
 type Answering struct {
 	risk.ComplaintAnswer
 	Words risk.Body
 }
 
-// AnswerComplaints sends acts on complaints. The outcomes of the receipt are in the order of the acts.
-func AnswerComplaints(ctx context.Context, to Sender, list []Answering) (*apiv1.Receipt, error) {
-	p, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
+// AnswerComplaints sends actions on complaints. The returned outcomes are in the order of list.
+func AnswerComplaints(ctx context.Context, sender Sender, list []Answering) (*apiv1.Receipt, error) {
+	params, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
-		p.Answers = append(p.Answers, list[i].ComplaintAnswer)
+		params.Answers = append(params.Answers, list[i].ComplaintAnswer)
 		items, bodies = appendWords(items, bodies, list[i].Words)
 	}
-	return to.Do(ctx, p, items, bodies)
+	return sender.Do(ctx, params, items, bodies)
 }
 
 func appendWords(items []risk.Item, bodies []risk.Body, words risk.Body) ([]risk.Item, []risk.Body) {
 	return append(items, risk.Item{Op: risk.ItemWords, Commitment: words.Commit()}), append(bodies, words)
 }
 
-// sealingBlock is the type of a sealing key's block in a PEM file.
+// sealingBlock is the PEM block type of a private encryption key.
 const sealingBlock = "RISKNET SEALING KEY"
 
 // NewSealingKey writes a private key to a new file that only its owner can read, and returns the public key.
@@ -224,12 +223,12 @@ func NewSealingKey(file string) (public []byte, err error) {
 	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
-// errNoSealingKeys names all possible readers. Without a key, the program cannot find out whether
-// this institution is one of them.
+// errNoSealingKeys lists all possible readers, because without a key we cannot tell whether this
+// institution is among them.
 var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them")
 
-// sealingKeys reads the private keys of a profile that decrypt words. It leaves out files that
-// cannot be read, and returns an error only if no key is left.
+// sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
+// only if no key can be loaded.
 func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 	for i, path := range p.SealingKeys {
 		text, readErr := os.ReadFile(path)

@@ -12,47 +12,46 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Said has the words of one step of a complaint, or the error for which they could not be read.
+// Said holds the decrypted content of one step of a complaint, or the decryption error.
 type Said struct {
 	Words *Words // nil if the step has no words
 	Err   error
 }
 
-// sharedKeys is the content of a step that shares the words of earlier steps. It has the keys that
-// decrypt these words.
+// sharedKeys is the content of a "share" step: the keys that decrypt earlier steps.
 type sharedKeys struct {
 	Keys [][]byte `json:"keys"`
 }
 
-// OpenSteps decrypts the words of the steps of a complaint. It can read words that were encrypted
-// for one of the profile's keys, and words that were later shared with one of these keys.
+// OpenSteps decrypts the steps of a complaint. It can read steps that were encrypted for one of the
+// profile's keys, or later shared with one.
 func (p *Profile) OpenSteps(c *apiv1.Complaint) []Said {
-	private, err := p.sealingKeys()
-	return openSteps(c, private, err)
+	privateKeys, err := p.sealingKeys()
+	return openSteps(c, privateKeys, err)
 }
 
-func openSteps(c *apiv1.Complaint, private [][]byte, noKeys error) []Said {
-	steps, shared := make([]Said, len(c.Steps)), []([]byte){}
-	for i, step := range slices.Backward(c.Steps) { // a key is shared in a later step than the words it decrypts
+func openSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Said {
+	steps, contentKeys := make([]Said, len(c.Steps)), []([]byte){}
+	for i, step := range slices.Backward(c.Steps) { // backwards: a share follows the steps it unlocks
 		if len(step.Words) == 0 {
 			continue
 		}
-		if noKeys != nil {
-			steps[i].Err = noKeys
+		if keysErr != nil {
+			steps[i].Err = keysErr
 			continue
 		}
-		text, err := sealed.Open(step.Words, private...)
-		for j := 0; j < len(shared) && err != nil; j++ {
-			if opened, openErr := sealed.OpenWith(step.Words, shared[j]); openErr == nil {
+		text, err := sealed.Open(step.Words, privateKeys...)
+		for j := 0; j < len(contentKeys) && err != nil; j++ {
+			if opened, openErr := sealed.OpenWith(step.Words, contentKeys[j]); openErr == nil {
 				text, err = opened, nil
 			}
 		}
 		if step.Act == risk.Share.String() {
 			keys := &sharedKeys{}
 			if err == nil && json.Unmarshal(text, keys) == nil {
-				shared = append(shared, keys.Keys...)
+				contentKeys = append(contentKeys, keys.Keys...)
 			}
-			continue // a step of keys has no words, and may be for others
+			continue // a share has no text, and may be for other readers
 		}
 		if steps[i].Err = err; err == nil {
 			steps[i].Words, steps[i].Err = parseWords(text)
@@ -69,14 +68,13 @@ func parseWords(text []byte) (*Words, error) {
 	return w, nil
 }
 
-// ErrNothingToShare means that no key of a profile can decrypt any words of a complaint.
+// ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
 var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: has no words that sealing_keys of your profile open")
 
-// ShareWords returns the words of a complaint in a form that the holders of more public keys can
-// read. It encrypts only the keys of the words for these readers, and not the words. So a reader
-// can trust that nobody has changed the words.
+// ShareWords returns the body of a "share" step that lets readers decrypt the complaint. It
+// re-encrypts only the content keys, so the new readers see the original, unaltered texts.
 func (p *Profile) ShareWords(c *apiv1.Complaint, readers ...[]byte) (risk.Body, error) {
-	private, err := p.sealingKeys()
+	privateKeys, err := p.sealingKeys()
 	if err != nil {
 		return risk.Body{}, err
 	}
@@ -85,9 +83,9 @@ func (p *Profile) ShareWords(c *apiv1.Complaint, readers ...[]byte) (risk.Body, 
 		if len(step.Words) == 0 {
 			continue
 		}
-		if key, err := sealed.ContentKey(step.Words, private...); err == nil && step.Act != risk.Share.String() {
+		if key, err := sealed.ContentKey(step.Words, privateKeys...); err == nil && step.Act != risk.Share.String() {
 			share.Keys = append(share.Keys, key)
-		} else if text, err := sealed.Open(step.Words, private...); err == nil {
+		} else if text, err := sealed.Open(step.Words, privateKeys...); err == nil {
 			earlier := &sharedKeys{}
 			if json.Unmarshal(text, earlier) == nil {
 				share.Keys = append(share.Keys, earlier.Keys...)
@@ -106,25 +104,24 @@ func (p *Profile) ShareWords(c *apiv1.Complaint, readers ...[]byte) (risk.Body, 
 	return risk.NewBody(body), err
 }
 
-// KeyLacks finds out whether one sealing key of the profile, which is named by its public key, can
-// read a complaint. The result lacks is true if some of the words can be decrypted only with
-// another key of the profile. The result closed is true if no key of the profile can decrypt some
-// of the words.
-func (p *Profile) KeyLacks(c *apiv1.Complaint, public []byte) (lacks, closed bool, err error) {
-	private, err := p.sealingKeys()
+// KeyLacks tests how much of a complaint the profile's key with the given public key can decrypt.
+// needsOtherKey is true if some step requires a different key of the profile. hasUnreadable is true
+// if some step cannot be decrypted with any of them.
+func (p *Profile) KeyLacks(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
+	privateKeys, err := p.sealingKeys()
 	if err != nil {
 		return false, false, err
 	}
 	var oneKey [][]byte // empty if the profile does not have the key
-	for _, key := range private {
+	for _, key := range privateKeys {
 		if derived, err := sealed.Public(key); err == nil && bytes.Equal(derived, public) {
 			oneKey = append(oneKey, key)
 		}
 	}
 	withOneKey := openSteps(c, oneKey, nil)
-	for i, withAllKeys := range openSteps(c, private, nil) {
-		lacks = lacks || withAllKeys.Err == nil && withOneKey[i].Err != nil
-		closed = closed || withAllKeys.Err != nil
+	for i, withAllKeys := range openSteps(c, privateKeys, nil) {
+		needsOtherKey = needsOtherKey || withAllKeys.Err == nil && withOneKey[i].Err != nil
+		hasUnreadable = hasUnreadable || withAllKeys.Err != nil
 	}
-	return lacks, closed, nil
+	return needsOtherKey, hasUnreadable, nil
 }

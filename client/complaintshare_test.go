@@ -10,8 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newReader makes a sealing key and a profile that has this key. It returns the profile and the
-// public key.
+// newReader returns a profile with a new encryption key, and the public key.
 func newReader(t *testing.T) (*Profile, []byte) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "one.seal")
@@ -22,7 +21,7 @@ func newReader(t *testing.T) (*Profile, []byte) {
 	return &Profile{SealingKeys: []string{file}}, public
 }
 
-func TestOnlyReaderCanDecryptSharedWords(t *testing.T) {
+func TestOnlyRecipientCanDecryptSharedWords(t *testing.T) {
 	hub, hubKey := newReader(t)
 	auditor, auditorKey := newReader(t)
 	second, secondKey := newReader(t)
@@ -41,7 +40,7 @@ func TestOnlyReaderCanDecryptSharedWords(t *testing.T) {
 	}
 	shared, err := hub.ShareWords(c, auditorKey)
 	c.Steps = append(c.Steps, newStep("share", shared, err))
-	sharedAgain, err := auditor.ShareWords(c, secondKey) // the auditor has the keys only from the step of the hub
+	sharedAgain, err := auditor.ShareWords(c, secondKey) // passes on keys that the hub shared
 	c.Steps = append(c.Steps, newStep("share", sharedAgain, err))
 	forged, err := sealed.Seal([]byte(`{"keys":["AAAA","AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="]}`), auditorKey)
 	c.Steps = append(c.Steps, newStep("share", risk.NewBody(forged), err))
@@ -50,13 +49,13 @@ func TestOnlyReaderCanDecryptSharedWords(t *testing.T) {
 		profile *Profile
 		canRead bool
 	}{"the hub": {hub, true}, "the auditor": {auditor, true}, "a reader to whom the auditor has passed the keys": {second, true}, "somebody else": {other, false}} {
-		said := reader.profile.OpenSteps(c)
+		steps := reader.profile.OpenSteps(c)
 		for i, want := range []string{"the shop was sold", "two victims"} {
-			if reader.canRead && (said[i].Err != nil || said[i].Words.Text != want) {
-				t.Errorf("%s reads %+v, want %q", name, said[i], want)
+			if reader.canRead && (steps[i].Err != nil || steps[i].Words.Text != want) {
+				t.Errorf("%s reads %+v, want %q", name, steps[i], want)
 			}
-			if !reader.canRead && !errors.Is(said[i].Err, sealed.ErrNotForYou) {
-				t.Errorf("%s reads %+v", name, said[i])
+			if !reader.canRead && !errors.Is(steps[i].Err, sealed.ErrNotForYou) {
+				t.Errorf("%s reads %+v", name, steps[i])
 			}
 		}
 	}

@@ -16,33 +16,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxReaders is the largest number of institutions for which the words of a complaint can be
-// encrypted at a time.
+// MaxReaders is the maximum number of institutions that one complaint text can be encrypted for.
 const MaxReaders = sealed.MaxReaders
 
-// Sealer encrypts the words of complaints for the hub, for the profile's own institution, for the reporter of a
-// listing, and for auditors.
+// Sealer encrypts complaint texts for the hub, our own institution, the reporter of the listing,
+// and the auditors.
 type Sealer struct {
 	Hub, Own string // reporting ids
-	// Reporters has the reporter of each listing for which the Sealer was made, in the order of the
-	// listings. Refusals has for each listing the reason why the network would refuse a complaint
-	// about it. The reason is empty if the network would accept the complaint.
+	// Reporters and Refusals are parallel to the listings passed to [NewSealer]. Refusals[i] is why
+	// a complaint about listing i would be refused, or "".
 	Reporters, Refusals []string
-	// Auditors has the reporting ids of the auditors that can read the words too, at most [MaxComplaintAuditors].
-	// An auditor supervises the hub, so it must be able to read complaints without asking the hub.
+	// Auditors holds the IDs of up to [MaxComplaintAuditors] auditors. They supervise the hub, so
+	// they must be able to read complaints without its help.
 	Auditors []string
 
 	keys map[string][]byte
 }
 
-// SealingNode returns the public keys with which words are encrypted. [Client] implements SealingNode.
+// SealingNode is the part of [Client] that provides public encryption keys.
 type SealingNode interface {
 	SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error)
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	Profile() *Profile
 }
 
-// refusingNode returns the reasons why the network would refuse complaints. [Client] implements refusingNode.
+// refusingNode is the part of [Client] that predicts whether complaints would be refused.
 type refusingNode interface {
 	ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error)
 }
@@ -84,21 +82,21 @@ func (s *Sealer) Has(reporter string) bool { return s.keys[reporter] != nil }
 // Key returns the sealing key of an institution, or nil.
 func (s *Sealer) Key(reporter string) []byte { return s.keys[reporter] }
 
-// Seal encrypts words for the hub, the own institution, the given readers and the auditors. The result without lists
-// the readers that have no sealing key.
-func (s *Sealer) Seal(w Words, readers ...string) (body risk.Body, without []string, err error) {
+// Seal encrypts w for the hub, our own institution, the given readers and the auditors. keyless
+// lists the readers that were left out because they have no key.
+func (s *Sealer) Seal(w Words, readers ...string) (body risk.Body, keyless []string, err error) {
 	return Seal(w, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
 }
 
-// Objection is a complaint before it is sent, with the receipt for the listed subject. If the
-// network would refuse the complaint, there is no receipt, and Refusal has the reason.
+// Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
+// would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
 	Complaining
 	Receipt, Refusal string
 }
 
-// Object prepares a complaint about each listing for which the Sealer was made. It calls addMissing
-// for each reader that has no sealing key.
+// Object prepares a complaint for each of ids, which must be the listings passed to [NewSealer]. It
+// calls addMissing for each reader without a key.
 func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMissing func(reporter string)) (list []Objection, err error) {
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
@@ -106,8 +104,8 @@ func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMi
 			continue
 		}
 		receipt, complaint := NewReceipt()
-		body, without, err := s.Seal(w, s.Reporters[i])
-		for _, reader := range without {
+		body, keyless, err := s.Seal(w, s.Reporters[i])
+		for _, reader := range keyless {
 			addMissing(reader)
 		}
 		if err != nil {
@@ -118,11 +116,11 @@ func (s *Sealer) Object(ids []risk.ListingID, ground risk.Ground, w Words, addMi
 	return list, nil
 }
 
-// ErrNoListing means that no listing was a reason for the answer, so there is nothing to complain
+// ErrNoListing means that no listing contributed to the decision, so there is nothing to complain
 // about.
 var ErrNoListing = errors.New("decision: no listing is among its reasons; your own rules or exceptions have stopped the payment, see risknet decision show")
 
-// ListingsBehind returns the listings that were reasons for an answer.
+// ListingsBehind returns the listings that contributed to a decision.
 func ListingsBehind(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	var names []string
 	for _, r := range d.Answer.GetReasons() {
@@ -144,17 +142,17 @@ func ListingsBehind(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	return ids, nil
 }
 
-// PaperOf describes a document by its name and the hash of its content. The holder is the
-// institution or office where others can ask for the document.
+// PaperOf describes a document by its name and content hash. holder is the institution or office
+// that keeps the document.
 func PaperOf(name string, content io.Reader, holder string) (Paper, error) {
-	sum := sha256.New()
-	if _, err := io.Copy(sum, content); err != nil {
+	hash := sha256.New()
+	if _, err := io.Copy(hash, content); err != nil {
 		return Paper{}, fmt.Errorf("paper: %w", err)
 	}
-	return Paper{Name: name, SHA256: fmt.Sprintf("%x", sum.Sum(nil)), Holder: holder}, nil
+	return Paper{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
 }
 
-// ReceiptText returns the digits of a receipt in groups, which are easier to copy by hand.
+// ReceiptText formats a receipt in groups of eight digits, for copying by hand.
 func ReceiptText(digits string) string {
 	var parts []string
 	for part := range slices.Chunk([]byte(digits), 8) {
@@ -163,8 +161,7 @@ func ReceiptText(digits string) string {
 	return strings.Join(parts, "-")
 }
 
-// ParseReceipt reads a receipt in any of the forms that people write, and returns the id of its
-// complaint.
+// ParseReceipt parses a receipt, ignoring spaces, dashes and case. It returns the complaint ID.
 func ParseReceipt(text string) (risk.ID, error) {
 	digits := strings.ToLower(strings.NewReplacer("-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "").Replace(strings.TrimSpace(norm.NFKC.String(text))))
 	receipt, err := risk.ParseID(digits)
@@ -174,9 +171,9 @@ func ParseReceipt(text string) (risk.ID, error) {
 	return risk.ComplaintID(receipt), nil
 }
 
-// ActsOn returns the acts (answers, decisions and other steps) that an institution can do on a complaint in its
-// current state. The parameter canAnswer is true if the reporter of the listing is live and so can answer. If the
-// reporter cannot answer, the hub decides without an answer.
+// ActsOn returns the actions that institution can take on a complaint in its current state.
+// canAnswer says whether the listing's reporter is still live. If not, the hub can decide without
+// waiting for its answer.
 func ActsOn(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts []risk.ComplaintAct) {
 	state, err := risk.ParseComplaintState(c.State)
 	if err != nil || state.Closed() || institution == "" {
@@ -204,17 +201,16 @@ func ActsOn(c *apiv1.Complaint, institution, hub string, canAnswer bool) (acts [
 	return acts
 }
 
-// PassedNode returns the requests that institutions have passed to the hub. [Client] implements
-// PassedNode.
+// PassedNode is the part of [Client] that fetches the requests waiting for the hub.
 type PassedNode interface {
 	PassedToHub(ctx context.Context, handled ...string) ([]PassedRequest, error)
 }
 
-// OpenPassed calls handle for each request that waits at the hub's node, and returns the number of
-// these requests. If handle returns the error of a call to a node, OpenPassed stops, and the
-// request stays at the node. Otherwise it removes the request, even if the request could not be
-// read or the network has refused it. If the removal fails, the next call of OpenPassed handles the
-// request again, and the network refuses it because the complaints are already open.
+// OpenPassed calls handle for each request waiting at the hub, and returns how many there were.
+//
+// If handle returns a [CallError], OpenPassed stops and leaves the request for the next call.
+// Otherwise it removes the request, even if it was unreadable or refused. A failed removal is
+// harmless: the request is handled again, and the network refuses the duplicate complaints.
 func OpenPassed(ctx context.Context, node PassedNode, handle func(*PassedRequest) error) (waiting int, err error) {
 	list, err := node.PassedToHub(ctx)
 	if err != nil {

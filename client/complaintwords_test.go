@@ -14,7 +14,7 @@ import (
 
 func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 	for _, c := range []struct {
-		name, state, own, filer                 string
+		name, state, actor, filer               string
 		isLate, hasAskedForPapers, cannotAnswer bool
 		want                                    string
 	}{
@@ -40,7 +40,7 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 				in.Steps = append(in.Steps, &apiv1.ComplaintStep{Act: "ask_papers"})
 			}
 			var got []string
-			for _, act := range ActsOn(in, c.own, "h", !c.cannotAnswer) {
+			for _, act := range ActsOn(in, c.actor, "h", !c.cannotAnswer) {
 				got = append(got, act.String())
 			}
 			if strings.Join(got, " ") != c.want {

@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ownReporter returns the profile's reporting id if the asked node belongs to the profile's institution.
+// ownReporter returns the profile's reporter ID if the node under test belongs to our institution,
+// and "" otherwise.
 func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 	for _, n := range network.Nodes {
 		if n.Api == c.Endpoint() && n.Institution == c.profile.Institution {
@@ -18,19 +19,19 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 	return ""
 }
 
-// errEnforced does not count as a failed probe (one of the tests of a node), because programs of the first release
+// errEnforced is reported separately from the conformance probes, because first-release programs
 // expect a fixed number of probes.
 var errEnforced = errors.New("enforced: the node lets its systems act on its answers, and its institution is not live: write its reporting id as `reporter` in node.yaml and restart the node")
 
-// verifyStage returns an error if the node lets systems act on its answers although its institution
-// is not live.
+// verifyStage returns an error if the node marks its answers as enforceable before its institution
+// has gone live.
 func (r *conformanceRun) verifyStage(ctx context.Context, reporter string) error {
 	if !r.enforced {
 		return nil
 	}
-	list, _ := r.client.Institutions(ctx) // without a list, the institution counts as not live
-	for _, i := range list {
-		if isLive := i.Stage == risk.StageLive.String() || i.Stage == risk.StageQuarantined.String(); i.Reporter == reporter && isLive {
+	list, _ := r.client.Institutions(ctx) // on error, assume that it is not live
+	for _, institution := range list {
+		if isLive := institution.Stage == risk.StageLive.String() || institution.Stage == risk.StageQuarantined.String(); institution.Reporter == reporter && isLive {
 			return nil
 		}
 	}

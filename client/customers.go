@@ -14,15 +14,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Named maps tokens, which are keyed hashes, to the identifiers from which they were made. It is never sent.
+// Named maps tokens (keyed hashes) back to their identifiers. It never leaves this process.
 type Named map[string]string
 
-// Of returns the identifier to which an entry of the inbox refers. It returns an empty text if n
-// does not have the identifier.
+// Of returns the identifier that an inbox entry refers to, or "" if it is unknown.
 func (n Named) Of(e *apiv1.InboxEntry) string { return n[hex.EncodeToString(e.GetToken().GetToken())] }
 
-// SubjectRows opens a file of identifiers of one kind, in the same way as an import. The file is a
-// list of identifiers, or a table with a column of them.
+// SubjectRows opens a list or table of identifiers of one kind. It accepts the same layouts as an
+// import.
 func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error) {
 	if source := o.Format.Source(); source != "" {
 		return nil, bilingual.Errorf("%s 是公开名单的格式，不用于本机构客户，请使用 values、csv 或 ndjson",
@@ -40,8 +39,8 @@ func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error)
 	return rows, nil
 }
 
-// customerFields are the fields of a list, except its end dates. A merchant that the list has as
-// closed is still a customer of the institution.
+// customerFields returns the import fields without "delisted", because a delisted merchant is still
+// a customer.
 func customerFields() []string {
 	return slices.DeleteFunc(ReportFields(), func(field string) bool { return field == "delisted" })
 }
@@ -49,8 +48,8 @@ func customerFields() []string {
 // subjectColumn returns the index of the column with identifiers of a kind, or -1.
 func subjectColumn(rows *RowReader, kind risk.Kind) int {
 	for _, field := range []string{kind.String(), "value"} {
-		if at := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == field }); at >= 0 {
-			return at
+		if col := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == field }); col >= 0 {
+			return col
 		}
 	}
 	return -1
@@ -66,9 +65,9 @@ func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader,
 	return c.NameRows(ctx, kind, rows, false, reject)
 }
 
-// NameRows is like [Client.NameSubjects], for a reader from [SubjectRows]. It skips records without
-// an identifier of this kind. It returns an error if the file has no identifiers. It also returns
-// an error if a spreadsheet seems to have rounded the numbers, unless exact is set.
+// NameRows is like [Client.NameSubjects], but takes a reader from [SubjectRows]. It skips rows
+// without an identifier of this kind, and fails if there are no identifiers at all. Unless exact is
+// set, it also fails if a spreadsheet appears to have rounded the numbers.
 func (c *Client) NameRows(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (Named, []*apiv1.AskedToken, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -78,21 +77,21 @@ func (c *Client) NameRows(ctx context.Context, kind risk.Kind, rows *RowReader, 
 }
 
 func (k *Keyring) nameRows(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (Named, []*apiv1.AskedToken, error) {
-	named, tokens := Named{}, []*apiv1.AskedToken{}
-	err := k.eachSubject(kind, rows, exact, reject, func(a risk.Asked, value string) {
-		if id := hex.EncodeToString(a.Token[:]); named[id] == "" {
-			named[id] = value
-			tokens = append(tokens, askedToken(a))
+	identifiers, tokens := Named{}, []*apiv1.AskedToken{}
+	err := k.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, value string) {
+		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
+			identifiers[id] = value
+			tokens = append(tokens, askedToken(lookup))
 		}
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	return named, tokens, nil
+	return identifiers, tokens, nil
 }
 
-func askedToken(asked risk.Asked) *apiv1.AskedToken {
-	return &apiv1.AskedToken{Epoch: uint32(asked.Epoch), Token: asked.Token[:]}
+func askedToken(lookup risk.Asked) *apiv1.AskedToken {
+	return &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
 }
 
 // ReadNamed is like [Client.NameRows], but returns no tokens.
@@ -101,39 +100,38 @@ func (c *Client) ReadNamed(ctx context.Context, kind risk.Kind, rows *RowReader,
 	if err != nil {
 		return nil, err
 	}
-	named := Named{}
-	err = keys.eachSubject(kind, rows, exact, reject, func(a risk.Asked, value string) {
-		if id := hex.EncodeToString(a.Token[:]); named[id] == "" {
-			named[id] = value
+	identifiers := Named{}
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, value string) {
+		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
+			identifiers[id] = value
 		}
 	})
-	return named, err
+	return identifiers, err
 }
 
-// ReadTokens is like [Client.NameRows], but returns only the tokens, because millions of identifiers
-// would need much memory.
+// ReadTokens is like [Client.NameRows], but returns only the tokens, to save memory on large files.
 func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var tokens []risk.Asked
-	err = keys.eachSubject(kind, rows, exact, reject, func(asked risk.Asked, _ string) { tokens = append(tokens, asked) })
-	slices.SortFunc(tokens, func(a, b risk.Asked) int { return bytes.Compare(a.Token[:], b.Token[:]) })
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, _ string) { tokens = append(tokens, lookup) })
+	slices.SortFunc(tokens, func(lookup, b risk.Asked) int { return bytes.Compare(lookup.Token[:], b.Token[:]) })
 	return slices.Compact(tokens), err
 }
 
-// maxSubjects is the largest number of subjects that a node watches.
+// maxSubjects is the maximum number of subjects that a node watches.
 const maxSubjects = 2_000_000
 
 // eachSubject calls visit with the token and the text of each identifier. It returns an error if
 // the file has no identifiers, or more than a node can watch.
-func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(asked risk.Asked, value string)) error {
+func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, value string)) error {
 	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
 	}
-	at, count, faults := subjectColumn(rows, kind), 0, 0
+	col, count, rejected := subjectColumn(rows, kind), 0, 0
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -142,12 +140,12 @@ func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, rejec
 		if err != nil {
 			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
 		}
-		if row.Fault == "" && row.Cells[at] == "" {
+		if row.Fault == "" && row.Cells[col] == "" {
 			continue
 		}
-		asked, err := run.tokenOfCustomer(rows, row, at)
+		lookup, err := run.customerToken(rows, row, col)
 		if err != nil {
-			faults++
+			rejected++
 			reject(row.Line, err)
 			continue
 		}
@@ -155,22 +153,21 @@ func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, rejec
 			return bilingual.Errorf("文件：超过 %d 个主体，即节点可关注的上限，请减少",
 				"file: has more than %d subjects, and a node cannot watch more; give fewer", maxSubjects)
 		}
-		visit(asked, strings.Clone(row.Cells[at])) // a copy, because the cell shares the memory of the line
+		visit(lookup, strings.Clone(row.Cells[col])) // do not retain the whole line
 	}
-	if count == 0 && faults == 0 {
+	if count == 0 && rejected == 0 {
 		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier a line, or a table with a column of them", kind)
 	}
 	return nil
 }
 
-// tokenOfCustomer returns the token of one identifier in a record. The identifier is validated in
-// the same way as in an import.
-func (run *importRun) tokenOfCustomer(rows *RowReader, row Row, at int) (risk.Asked, error) {
+// customerToken validates the identifier in column col as an import would, and returns its token.
+func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.Asked, error) {
 	if row.Fault != "" {
 		return risk.Asked{}, row.Err()
 	}
 	report := run.Template
-	report.Value = row.Cells[at]
+	report.Value = row.Cells[col]
 	if chain := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "chain" }); chain >= 0 && report.Kind == risk.KindWallet {
 		report.chain = row.Cells[chain]
 	}

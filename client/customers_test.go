@@ -11,23 +11,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nameCustomers returns the identifiers of a file and the errors of its lines, or the error of the
-// whole file.
-func nameCustomers(t *testing.T, text string, kind risk.Kind, o client.RowOptions) string {
+// readCustomers returns the identifiers and line errors of a file as one string, or the error for
+// the whole file.
+func readCustomers(t *testing.T, text string, kind risk.Kind, o client.RowOptions) string {
 	t.Helper()
 	rows, err := client.SubjectRows(strings.NewReader(text), kind, o)
 	if err != nil {
 		return err.Error()
 	}
-	var faults []string
-	named, tokens, err := client.NameRows(testKeyring(t, 1), kind, rows, func(line int, err error) { faults = append(faults, fmt.Sprintf("line %d: %v", line, err)) })
+	var lineErrors []string
+	named, tokens, err := client.NameRows(testKeyring(t, 1), kind, rows, func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) })
 	if err != nil {
 		return err.Error()
 	}
 	if len(named) != len(tokens) {
 		t.Errorf("%d names and %d tokens", len(named), len(tokens))
 	}
-	return strings.Join(append(slices.Sorted(maps.Values(named)), faults...), " ")
+	return strings.Join(append(slices.Sorted(maps.Values(named)), lineErrors...), " ")
 }
 
 // A list of customers is read like a list that is imported, in all encodings.
@@ -43,11 +43,11 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 		"a table with a title for each column":   {"merchant,name\n10429000/E1,Shop\n10429000/E2,\"Shop, two\"\n", risk.KindMerchant, guessFormat, "10429000/E1 10429000/E2"},
 		"a table with a caption and row numbers": {"商户名单\n\n序号;商户编号;联系电话\n1;10429000/E1;13800138000\n2;\"10429000/E2\";\n", risk.KindMerchant, guessFormat, "10429000/E1 10429000/E2"},
 		"a column of another kind":               {"商户名单\n\n序号;商户编号;联系电话\n1;10429000/E1;13800138000\n2;\"10429000/E2\";\n", risk.KindPhone, guessFormat, "13800138000"},
-		"a column that the user has named": {"no,shop\n10429000/E1,杭州某某商户\n", risk.KindMerchant,
+		"an explicitly mapped column": {"no,shop\n10429000/E1,杭州某某商户\n", risk.KindMerchant,
 			client.RowOptions{Format: client.FormatValues, Guess: true, Columns: columns("no=merchant")}, "10429000/E1"},
 	} {
 		for encoding, text := range encodeText(t, c.text) {
-			if got := nameCustomers(t, text, c.kind, c.options); got != c.want {
+			if got := readCustomers(t, text, c.kind, c.options); got != c.want {
 				t.Errorf("%s, saved %s: got %q, want %q", name, encoding, got, c.want)
 			}
 		}
@@ -60,7 +60,7 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 		"10429000/E1\nE2\n10429000/E1\n": "10429000/E1 line 2: merchant: is not of two parts",
 		"10429000/898440358120100000\n10429000/1\n": "10429000/1 line 1: merchant: ends in zeros behind its 15th digit",
 	} {
-		if got := nameCustomers(t, text, risk.KindMerchant, guessFormat); !strings.HasPrefix(got, want) {
+		if got := readCustomers(t, text, risk.KindMerchant, guessFormat); !strings.HasPrefix(got, want) {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// In one file, all dates such as 01/02/2026 have the day and the month in the same order. So one
-// date that can be read in only one way also explains the other dates.
+// A file uses one date order throughout, so a single unambiguous date settles the rest.
 func TestUnambiguousDateDecidesDateOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		dates []string

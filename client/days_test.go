@@ -18,18 +18,17 @@ func loadZone(t *testing.T, name string) *time.Location {
 	return zone
 }
 
-// parseTime parses a time in RFC 3339.
 func parseTime(t *testing.T, text string) time.Time {
 	t.Helper()
-	at, err := time.Parse(time.RFC3339, text)
+	parsed, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return at
+	return parsed
 }
 
-// A day that begins in UTC begins at eight in the morning in Beijing. A listing that is reported
-// today must be in force at once, and not from eight on.
+// A UTC day starts at 08:00 in Beijing. A listing dated today must take effect immediately, not at
+// 08:00.
 func TestListingOfTodayIsInForceImmediately(t *testing.T) {
 	for _, c := range []struct{ name, zone, now, listed string }{
 		{"Beijing at one in the morning", "Asia/Shanghai", "2026-12-18T17:00:00Z", "2026-12-19"},
@@ -64,17 +63,17 @@ func TestDateUsesMachineTimeZone(t *testing.T) {
 		{"America/Havana", "2026-11-01", "2026-11-01T04:00:00Z", "2026-11-02T05:00:00Z"},    // the day has two midnights
 		{"Asia/Amman", "2021-10-29", "2021-10-28T21:00:00Z", "2021-10-29T22:00:00Z"},        // the day has two midnights
 	} {
-		begins, last := parseTime(t, c.dayStart).UnixMilli(), parseTime(t, c.dayEnd).UnixMilli()-1
+		first, last := parseTime(t, c.dayStart).UnixMilli(), parseTime(t, c.dayEnd).UnixMilli()-1
 		report := client.NewReport(risk.KindIP, parseTime(t, c.dayStart).Add(time.Hour).In(loadZone(t, c.zone)))
 		for _, f := range []struct {
 			field  string
 			target *int64
 			want   int64
 		}{
-			{"effective", &report.Body.Effective, begins}, {"listed", &report.Body.OccurredFrom, begins},
-			{"occurred_from", &report.Body.OccurredFrom, begins}, {"occurred_to", &report.Body.OccurredTo, last},
-			{"found", &report.Body.Found, begins}, {"review", &report.Body.Review, begins},
-			{"source_date", &report.Item.SourceDate, begins}, {"expires", &report.Item.Expiry, last},
+			{"effective", &report.Body.Effective, first}, {"listed", &report.Body.OccurredFrom, first},
+			{"occurred_from", &report.Body.OccurredFrom, first}, {"occurred_to", &report.Body.OccurredTo, last},
+			{"found", &report.Body.Found, first}, {"review", &report.Body.Review, first},
+			{"source_date", &report.Item.SourceDate, first}, {"expires", &report.Item.Expiry, last},
 			{"delisted", &report.Delisted, last},
 		} {
 			if err := report.Set(f.field, c.date); err != nil || *f.target != f.want {
@@ -130,7 +129,8 @@ func TestNamedZoneAppliesToTable(t *testing.T) {
 	}
 }
 
-// If a record is imported again without a change, its listing keeps its end. An end date in the record is a change.
+// Reimporting an unchanged record keeps the listing's expiry. Adding an end date counts as a
+// change.
 func TestDelistingDateEndsCurrentListing(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		source := newSource(t, newNetwork(t), risk.KindDevice).useDatedCSV()

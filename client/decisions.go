@@ -17,8 +17,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Decision returns an earlier answer to a check by its id, in the form in which the institution's nodes have recorded
-// it.
+// Decision returns the stored record of an earlier check.
 func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Decision, error) {
 		return apiv1.NewDecisionsClient(conn).GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id})
@@ -26,36 +25,35 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 	return out, explainDecisions(err)
 }
 
-// Decisions calls visit for each page of the earlier answers that match a filter. The newest answers come first.
-// Decisions returns at the filter's limit, or after the last answer if there is no limit. A page may be empty,
-// because a node reads only a limited number of records for each page.
+// Decisions calls visit for each page of matching decisions, newest first. It stops at the filter's
+// limit, if any. A page may be empty, because a node scans a bounded number of records per page.
 //
-// The result next is the cursor after the last page that visit has accepted. Use it to continue, also after an error.
-// It is empty after the last answer.
+// next is the cursor after the last page that visit accepted, and can be used to resume even after
+// an error. It is "" if there are no more decisions.
 func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error) {
-	in := proto.CloneOf(filter)
+	request := proto.CloneOf(filter)
 	for {
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDecisionsResponse, error) {
-			return apiv1.NewDecisionsClient(conn).ListDecisions(ctx, in)
+			return apiv1.NewDecisionsClient(conn).ListDecisions(ctx, request)
 		})
 		if err == nil {
 			err = visit(out)
 		}
 		if err != nil {
-			return in.After, explainDecisions(err)
+			return request.After, explainDecisions(err)
 		}
-		in.After = out.Next
+		request.After = out.Next
 		if filter.Limit > 0 {
-			in.Limit -= min(in.Limit, uint32(len(out.Decisions)))
+			request.Limit -= min(request.Limit, uint32(len(out.Decisions)))
 		}
-		if out.Next == "" || filter.Limit > 0 && in.Limit == 0 {
+		if out.Next == "" || filter.Limit > 0 && request.Limit == 0 {
 			return out.Next, nil
 		}
 	}
 }
 
-// DecisionSubject returns a subject for a filter of decisions. The field is KIND or ROLE.KIND, such
-// as payee.account. The value is an identifier; only its tokens are sent.
+// DecisionSubject builds a subject for a decision filter. field is KIND or ROLE.KIND, such as
+// payee.account. Only keyed hashes of value are sent.
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
 	f, ok := subjectFields[field]
 	if !ok {
@@ -76,9 +74,8 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	return out, nil
 }
 
-// explainDecisions explains the errors of nodes of older releases. Such a node records no
-// decisions, or does not know all fields of a request, such as the subjects that distinguish
-// payments with the same number.
+// explainDecisions rewords errors from older nodes, which either keep no decisions or do not know
+// every request field.
 func explainDecisions(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
@@ -90,10 +87,10 @@ func explainDecisions(err error) error {
 	return err
 }
 
-// AmountText writes an amount of minor units in the main unit of its currency, such as 12.50 CNY.
+// AmountText formats an amount given in minor units, for example as "12.50 CNY".
 func AmountText(minor int64, code string) string {
-	if named, known := risk.Currencies.Named(code); known {
-		code = named // for RMB, Named returns CNY
+	if isoCode, ok := risk.Currencies.Named(code); ok {
+		code = isoCode // RMB becomes CNY
 	}
 	unit, err := currency.ParseISO(code)
 	if err != nil {

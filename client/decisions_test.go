@@ -13,8 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// fakeArchive is a node that records decisions. It returns an empty page before each page with two
-// decisions.
+// fakeArchive serves decisions two at a time, with an empty page before each pair.
 type fakeArchive struct {
 	apiv1.UnimplementedDecisionsServer
 	decisions int
@@ -22,17 +21,17 @@ type fakeArchive struct {
 }
 
 func (a *fakeArchive) ListDecisions(_ context.Context, in *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	at, isSecondCall := 0, strings.HasSuffix(in.After, "+")
-	_, _ = fmt.Sscan(strings.TrimSuffix(in.After, "+"), &at)
+	next, isSecondCall := 0, strings.HasSuffix(in.After, "+")
+	_, _ = fmt.Sscan(strings.TrimSuffix(in.After, "+"), &next)
 	if !isSecondCall {
-		return &apiv1.ListDecisionsResponse{Next: fmt.Sprint(at, "+")}, nil
+		return &apiv1.ListDecisionsResponse{Next: fmt.Sprint(next, "+")}, nil
 	}
 	out := &apiv1.ListDecisionsResponse{}
-	for limit := min(2, int(in.Limit)); at < a.decisions && len(out.Decisions) < limit; at++ {
-		out.Decisions = append(out.Decisions, &apiv1.Decision{Id: fmt.Sprint(at)})
+	for limit := min(2, int(in.Limit)); next < a.decisions && len(out.Decisions) < limit; next++ {
+		out.Decisions = append(out.Decisions, &apiv1.Decision{Id: fmt.Sprint(next)})
 	}
-	if at < a.decisions {
-		out.Next = fmt.Sprint(at)
+	if next < a.decisions {
+		out.Next = fmt.Sprint(next)
 	}
 	return out, nil
 }

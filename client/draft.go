@@ -16,48 +16,43 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// CommandDraft is a command that several persons have to sign, each with a key of their own. The
-// first person writes the draft to a file. The file has the bytes that the network will receive.
-// These bytes name all signers, so nobody can add or remove a signer later. A large change may need
-// several commands.
+// CommandDraft holds commands that several people must sign, each with their own key. The first
+// signer writes it to a file, which is then passed around.
 //
-// The file does not explain its commands in words. Before a person signs, the person's own program
-// decodes the bytes and explains them.
+// The file contains the exact bytes that the network will receive. They list all signers, so none
+// can be added or removed later. The file deliberately has no description of the commands: each
+// signer's program decodes and explains the bytes itself.
 type CommandDraft struct {
-	// Comment is a note to the other signers. No signature covers it.
+	// Comment is an unsigned note to the other signers.
 	Comment string
-	// Trial describes how a rule set of this draft would have treated past payments. It comes from
-	// the program that wrote the draft, and no signature covers it. It is nil if the draft
-	// activates no rule set.
+	// Trial is an unsigned summary of how the draft's rule set would have treated past payments. It
+	// is nil if the draft activates no rule set.
 	Trial *DraftTrial
 
-	signed   []*risk.Signed // a signature is zero until its key has signed
+	signed   []*risk.Signed // pending signatures are all zeros
 	commands []*risk.Command
 }
 
-// DraftTrial describes the trial of a rule set.
+// DraftTrial is the result of running a rule set against past payments.
 type DraftTrial struct {
 	Set  string `json:"set"`  // SHA-256 of the rule set, 64 hex digits
-	Text string `json:"text"` // the figures, or the reason why there are none
-	// Stopped is the share of all payments, in millionths, that this rule set would have stopped
-	// and the active rule set lets through. It is nil if it is not known, as in a draft that was
-	// read from a file.
+	Text string `json:"text"` // the results, or why there are none
+	// Stopped is the share of payments, in millionths, that this rule set would stop but the active
+	// one allows. It is nil if unknown, as in a draft loaded from a file.
 	Stopped *uint32 `json:"-"`
 }
 
 const (
-	// draftVersion is the version of the file format.
 	draftVersion = 1
 	// maxDraftCommands is enough for a directory of 3,000 institutions.
 	maxDraftCommands = 64
-	// maxDraftBytes is the largest size of the file.
-	maxDraftBytes = 8 << 20
-	// maxDraftComment is the largest length of the comment, in bytes.
+	maxDraftBytes    = 8 << 20
+	// maxDraftComment is in bytes.
 	maxDraftComment = risk.MaxTextBytes
 )
 
-// draftFile is the JSON object in the file. The version of the file format comes first, so that later versions can
-// change everything else.
+// draftFile is the JSON form of a draft. Later versions may change everything except the version
+// field.
 type draftFile struct {
 	Version  int         `json:"risknet_draft"`
 	Comment  string      `json:"comment,omitempty"`
@@ -65,8 +60,7 @@ type draftFile struct {
 	Commands [][]byte    `json:"commands"` // encoded by [risk.Signed.Encode]
 }
 
-// ParseCommandDraft reads a draft in any encoding in which an editor may have saved it. It refuses a file with other
-// content.
+// ParseCommandDraft parses a draft file, in any encoding that an editor may have saved it in.
 func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if len(text) > maxDraftBytes {
 		return nil, fmt.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
@@ -89,8 +83,8 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := decoder.Decode(&file); err != nil {
 		return nil, errChangedDraft
 	}
-	// A person may see something in the file that this program ignores, such as a second field of
-	// the same name, or text after the end. Such a file is refused.
+	// Require the file to round-trip exactly. Otherwise a signer could see content that this
+	// program ignores, such as a duplicate field or trailing text.
 	var compact, encodedAgain bytes.Buffer
 	if err := json.Compact(&compact, text); err != nil {
 		return nil, errChangedDraft
@@ -128,7 +122,7 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}
-	for i := range signed.Bodies { // the next signer sees the bodies
+	for i := range signed.Bodies { // signers review the bodies, so verify them
 		if signed.Bodies[i].Erased() || signed.Bodies[i].Commit() != command.Items[i].Commitment {
 			return errChangedDraft
 		}
@@ -137,8 +131,9 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	return nil
 }
 
-// validate validates the comment and the trial. It also verifies that all commands have the same network, author and
-// signers, and that the same keys have signed them, because they are signed and sent together.
+// validate checks the comment and the trial. It also requires all commands to have the same
+// network, author, signers and set of completed signatures, because they are signed and sent
+// together.
 func (d *CommandDraft) validate() error {
 	if len(d.commands) == 0 || len(d.Comment) > maxDraftComment || !utf8.ValidString(d.Comment) ||
 		d.Trial != nil && (len(d.Trial.Text) > maxDraftComment || len(d.Trial.Set) != 2*len(risk.Hash{})) {
@@ -176,7 +171,7 @@ func (d *CommandDraft) Encode() ([]byte, error) {
 	return append(text, '\n'), nil
 }
 
-// Commands returns the commands in two forms: decoded, and signed with their bodies.
+// Commands returns the commands in both decoded and signed form.
 func (d *CommandDraft) Commands() ([]*risk.Command, []*risk.Signed) { return d.commands, d.signed }
 
 // ID returns the id of the draft, which is the id of its first command.
@@ -185,7 +180,7 @@ func (d *CommandDraft) ID() risk.Hash { return d.signed[0].ID() }
 // Author returns the institution in whose name the draft is signed.
 func (d *CommandDraft) Author() risk.ID { return d.commands[0].Author }
 
-// EndsAt returns the time until which the network accepts the draft.
+// EndsAt returns when the draft expires.
 func (d *CommandDraft) EndsAt() time.Time {
 	end := d.commands[0].NotAfter
 	for _, c := range d.commands {
@@ -198,11 +193,10 @@ func (d *CommandDraft) hasSigned(command, signer int) bool {
 	return !bytes.Equal(d.signed[command].Signatures[signer], emptySignature[:])
 }
 
-// emptySignature takes the place of a signature until the key has signed.
+// emptySignature is the placeholder for a pending signature.
 var emptySignature [ed25519.SignatureSize]byte
 
-// Signers returns the keys that have signed and the keys that have not signed yet, each in the
-// order of the command.
+// Signers returns the keys that have signed and the keys that have yet to sign.
 func (d *CommandDraft) Signers() (signed, missing []risk.ID) {
 	for i, signer := range d.commands[0].Signers {
 		if d.hasSigned(0, i) {
@@ -214,9 +208,8 @@ func (d *CommandDraft) Signers() (signed, missing []risk.ID) {
 	return signed, missing
 }
 
-// Verify returns an error if the draft is of another network or has expired, if one of its keys is
-// not in use, if a signature is wrong, or if no key has signed. The parameter keys has the keys of
-// the institution in the records of the network.
+// Verify checks that the draft is for this network and unexpired, that all its keys are in use, and
+// that it has at least one signature and no invalid ones. keys are the author's registered keys.
 func (d *CommandDraft) Verify(network risk.Hash, keys []*apiv1.AuthorKey, now time.Time) error {
 	return d.verify(network, now, func(reporter risk.ID) []*apiv1.AuthorKey {
 		if reporter != d.Author() {
@@ -226,9 +219,8 @@ func (d *CommandDraft) Verify(network risk.Hash, keys []*apiv1.AuthorKey, now ti
 	})
 }
 
-// verify is like [CommandDraft.Verify], for signers of several institutions. The function keysOf
-// returns the keys of an institution.
-func (d *CommandDraft) verify(network risk.Hash, now time.Time, keysOf func(reporter risk.ID) []*apiv1.AuthorKey) error {
+// verify is like [CommandDraft.Verify], but allows signers from several institutions.
+func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(reporter risk.ID) []*apiv1.AuthorKey) error {
 	first := d.commands[0]
 	switch {
 	case first.Network != network:
@@ -238,7 +230,7 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, keysOf func(repo
 	}
 	for i, command := range d.commands {
 		for k, signer := range command.Signers {
-			key, inUse := signerKey(command, signer, keysOf(signer.Reporter), now)
+			key, inUse := signerKey(command, signer, lookupKeys(signer.Reporter), now)
 			if !inUse {
 				return fmt.Errorf("names key %s, which is not in use; see risknet key list, and have it written again with another", signer.Key)
 			}
@@ -253,29 +245,29 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, keysOf func(repo
 	return nil
 }
 
-// signerKey returns the public key of a signer. If the hub replaces keys that it has lost, the
-// network does not know the new keys yet, so signerKey reads them from the command itself.
+// signerKey returns the public key of a signer. When the hub replaces lost keys, the new keys are
+// not registered yet, so they are taken from the command itself.
 func signerKey(command *risk.Command, signer risk.Signer, keys []*apiv1.AuthorKey, now time.Time) (key ed25519.PublicKey, inUse bool) {
 	if p, ok := command.Params.(*risk.ReplaceHubKeys); ok {
-		at := slices.IndexFunc(p.Keys, func(k risk.PublicKey) bool { return k.ID() == signer.Key })
-		if at < 0 {
+		index := slices.IndexFunc(p.Keys, func(k risk.PublicKey) bool { return k.ID() == signer.Key })
+		if index < 0 {
 			return nil, false
 		}
-		return p.Keys[at].Bytes[:], true
+		return p.Keys[index].Bytes[:], true
 	}
-	at := slices.IndexFunc(keys, func(k *apiv1.AuthorKey) bool { return k.Id == signer.Key.String() })
-	if at < 0 || len(keys[at].Public) != ed25519.PublicKeySize || !InUse(keys[at], now) {
+	index := slices.IndexFunc(keys, func(k *apiv1.AuthorKey) bool { return k.Id == signer.Key.String() })
+	if index < 0 || len(keys[index].Public) != ed25519.PublicKeySize || !InUse(keys[index], now) {
 		return nil, false
 	}
-	return keys[at].Public, true
+	return keys[index].Public, true
 }
 
-// InUse reports whether a key can sign at a time.
+// InUse reports whether key is still valid for signing at time now.
 func InUse(key *apiv1.AuthorKey, now time.Time) bool {
 	return key.RetiredAtMs == 0 || key.RetiredAtMs > now.UnixMilli()
 }
 
-// KeysInUse returns the ids of the keys that can sign at a time.
+// KeysInUse returns the IDs of the keys that are valid for signing at time now.
 func KeysInUse(keys []*apiv1.AuthorKey, now time.Time) (ids []risk.ID, err error) {
 	for _, key := range keys {
 		id, err := risk.ParseID(key.Id)
@@ -300,17 +292,17 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	return slices.ContainsFunc(missing, isGiven), nil
 }
 
-// sign adds the signatures of the given keys. It ignores keys that are no signers of the draft or
-// have already signed.
+// sign adds signatures for the given keys, skipping keys that are not signers or have already
+// signed.
 func (d *CommandDraft) sign(keys ...ed25519.PrivateKey) {
 	for _, key := range keys {
 		id := publicKey(key.Public().(ed25519.PublicKey)).ID()
-		at := slices.IndexFunc(d.commands[0].Signers, func(s risk.Signer) bool { return s.Key == id })
-		if at < 0 || d.hasSigned(0, at) {
+		index := slices.IndexFunc(d.commands[0].Signers, func(s risk.Signer) bool { return s.Key == id })
+		if index < 0 || d.hasSigned(0, index) {
 			continue
 		}
 		for _, command := range d.signed {
-			command.Signatures[at] = ed25519.Sign(key, risk.SigningBytes(command.Header))
+			command.Signatures[index] = ed25519.Sign(key, risk.SigningBytes(command.Header))
 		}
 	}
 }

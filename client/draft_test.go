@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// threeKeyNetwork is a network whose hub has three keys. Two persons have one key each, and the third key is a spare.
+// threeKeyNetwork is a network whose hub has three keys: one for each of two people, and a spare.
 type threeKeyNetwork struct {
 	*fakeNetwork
 	secondKey, spareKey ed25519.PrivateKey
@@ -31,9 +31,9 @@ func newThreeKeyNetwork(t testing.TB) *threeKeyNetwork {
 	network.hubKeys = append(network.hubKeys, authorKey(network.key))
 	for _, key := range []*ed25519.PrivateKey{&network.secondKey, &network.spareKey} {
 		_, *key, _ = ed25519.GenerateKey(nil)
-		known := authorKey(*key)
-		network.hubKeys = append(network.hubKeys, known)
-		public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(known.Public)}
+		registered := authorKey(*key)
+		network.hubKeys = append(network.hubKeys, registered)
+		public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(registered.Public)}
 		if _, err := network.author().Do(t.Context(), &risk.AddKey{Reporter: network.reporter, Key: public}, nil, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -51,8 +51,8 @@ func keyID(key ed25519.PrivateKey) risk.ID {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}.ID()
 }
 
-// makeProtection returns the item and the body (the text of the item) of a command that protects a merchant. Such a
-// command needs two keys even if the threshold for other commands is one.
+// makeProtection returns the item and body of a command that protects a merchant from being
+// blocked. This command always needs two signatures.
 func makeProtection(t testing.TB) ([]risk.Item, []risk.Body) {
 	t.Helper()
 	data, err := (&risk.ProtectionBody{Epoch: 1, Covers: "salaries", Comment: "by A and B"}).Encode()
@@ -63,7 +63,7 @@ func makeProtection(t testing.TB) ([]risk.Item, []risk.Body) {
 	return []risk.Item{{Op: risk.ItemProtect, Kind: risk.KindMerchant, Expiry: time.Now().Add(time.Hour).UnixMilli(), Commitment: body.Commit()}}, []risk.Body{body}
 }
 
-// writeDraft returns the text of the draft that the first person passes on.
+// writeDraft returns a draft file signed by the first person.
 func (n *threeKeyNetwork) writeDraft(t testing.TB) []byte {
 	t.Helper()
 	items, bodies := makeProtection(t)
@@ -140,12 +140,12 @@ func TestSendingSucceedsAfterLostReceipt(t *testing.T) {
 func TestAllCommandsOfDraftAreSent(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	author := network.author().Drafting(keyID(network.secondKey))
-	var last error
+	var lastErr error
 	for range 3 {
 		items, bodies := makeProtection(t)
-		_, last = author.Do(t.Context(), &risk.Protect{}, items, bodies)
+		_, lastErr = author.Do(t.Context(), &risk.Protect{}, items, bodies)
 	}
-	drafted, _ := errors.AsType[*client.DraftedError](last)
+	drafted, _ := errors.AsType[*client.DraftedError](lastErr)
 	text, err := drafted.Draft.Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -165,7 +165,7 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 	retired := []*apiv1.AuthorKey{network.hubKeys[0], {Id: network.hubKeys[1].Id, Public: network.hubKeys[1].Public, RetiredAtMs: 1}}
 	for name, c := range map[string]struct {
 		network risk.Hash
-		known   []*apiv1.AuthorKey
+		keys    []*apiv1.AuthorKey
 		now     time.Time
 		want    string
 	}{
@@ -176,22 +176,21 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 		"a valid draft":    {network.id, network.hubKeys, time.Now().Add(23 * time.Hour), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := network.parseDraft(t, text).Verify(c.network, c.known, c.now)
+			err := network.parseDraft(t, text).Verify(c.network, c.keys, c.now)
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.HasPrefix(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 		})
 	}
 	if _, err := network.parseDraft(t, text).MaySign(keyID(network.spareKey)); err == nil || !strings.HasPrefix(err.Error(), "is to be signed by key "+keyID(network.secondKey).String()) {
-		t.Errorf("the key of a person who is no signer: %v", err)
+		t.Errorf("MaySign with a non-signer's key: %v", err)
 	}
 	if err := network.newAuthor(network.spareKey).Cosign(network.parseDraft(t, text)); err == nil {
-		t.Error("a person who is no signer has signed")
+		t.Error("Cosign succeeded with a non-signer's key")
 	}
 }
 
-// A changed byte is noticed in the signed part of the command, and also in its bodies, which have the texts for
-// people.
+// Changing any byte of the command, including its bodies, must be detected.
 func TestChangedDraftIsRefused(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := network.writeDraft(t)
@@ -203,24 +202,24 @@ func TestChangedDraftIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	emptySignatureOffset := bytes.Index(command, make([]byte, ed25519.SignatureSize))
-	for at := range command {
-		if at >= emptySignatureOffset && at < emptySignatureOffset+ed25519.SignatureSize {
+	for i := range command {
+		if i >= emptySignatureOffset && i < emptySignatureOffset+ed25519.SignatureSize {
 			continue // the second signature, which only the network verifies
 		}
-		other := bytes.Clone(command)
-		other[at] ^= 1
-		changed := fmt.Appendf(nil, "%s%s%s", text[:start], base64.StdEncoding.EncodeToString(other), text[end:])
+		modified := bytes.Clone(command)
+		modified[i] ^= 1
+		changed := fmt.Appendf(nil, "%s%s%s", text[:start], base64.StdEncoding.EncodeToString(modified), text[end:])
 		d, err := client.ParseCommandDraft(changed)
 		if err == nil {
 			err = d.Verify(network.id, network.hubKeys, time.Now())
 		}
 		if err == nil {
-			t.Fatalf("byte %d of %d was changed, and the draft is accepted", at, len(command))
+			t.Fatalf("byte %d of %d was changed, and the draft is accepted", i, len(command))
 		}
 	}
 }
 
-func TestOtherFilesAreNoDrafts(t *testing.T) {
+func TestOtherFilesAreNotDrafts(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := string(network.writeDraft(t))
 	for name, c := range map[string]struct{ text, want string }{
@@ -246,14 +245,14 @@ func TestOtherFilesAreNoDrafts(t *testing.T) {
 func TestDraftIsReadInEachEncoding(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := string(network.writeDraft(t))
-	wide := []byte{0xff, 0xfe}
+	utf16Text := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(text)) {
-		wide = binary.LittleEndian.AppendUint16(wide, unit)
+		utf16Text = binary.LittleEndian.AppendUint16(utf16Text, unit)
 	}
 	for name, saved := range map[string][]byte{
 		"line ends of Windows": []byte(strings.ReplaceAll(text, "\n", "\r\n")),
 		"a byte order mark":    []byte("\ufeff" + text),
-		"UTF-16":               wide,
+		"UTF-16":               utf16Text,
 	} {
 		if d, err := client.ParseCommandDraft(saved); err != nil || d.ID() != network.parseDraft(t, []byte(text)).ID() {
 			t.Errorf("%s: %v", name, err)
@@ -261,7 +260,7 @@ func TestDraftIsReadInEachEncoding(t *testing.T) {
 	}
 }
 
-// A draft that was read is written again without changes, and can be shown and signed without a crash.
+// Any draft that parses must round-trip, and must not make Verify or MaySign panic.
 func FuzzCommandDraft(f *testing.F) {
 	network := newThreeKeyNetwork(f)
 	f.Add(network.writeDraft(f))

@@ -14,16 +14,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// draftWriter collects the commands of an author that writes a draft instead of sending them.
+// draftWriter collects an author's commands in a draft, for other people to cosign.
 type draftWriter struct {
 	cosigners []risk.Signer
-	lifetime  time.Duration // of the author's commands if it sends them itself
+	lifetime  time.Duration // the original Author.Lifetime, restored by Sending
 	mu        sync.Mutex
 	draft     CommandDraft
 }
 
-// DraftedError has a command that was not sent, because other keys have to sign it first. If a
-// change needs several commands, the errors of all commands have the same draft.
+// DraftedError reports that a command was added to a draft instead of being sent. If a change needs
+// several commands, all their errors refer to the same draft.
 type DraftedError struct{ Draft *CommandDraft }
 
 func (e *DraftedError) Error() string {
@@ -31,9 +31,9 @@ func (e *DraftedError) Error() string {
 	return fmt.Sprintf("the command was not sent: key %s has to sign it too", joinIDs(missing))
 }
 
-// Drafting returns an author that signs commands but does not send them. [Author.Do] returns each
-// command in a [DraftedError], so that the given keys of the same institution can sign it within a
-// day.
+// Drafting returns an author that signs commands without sending them. [Author.Do] then returns a
+// [DraftedError], and the cosigners have a day to sign. The cosigner keys must belong to the same
+// institution.
 func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 	var signers []risk.Signer
 	for _, id := range cosigners {
@@ -43,25 +43,26 @@ func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 }
 
 // DraftingWith is like [Author.Drafting], but the keys may belong to other institutions. For
-// example, an auditor signs the hub's decision about a listing that the hub has made itself.
+// example, an auditor cosigns when the hub decides a complaint about its own listing.
 func (a *Author) DraftingWith(cosigners ...risk.Signer) *Author {
-	copied := *a
-	copied.draftWriter, copied.Lifetime = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}, time.Duration(risk.MaxNotAfterMillis)*time.Millisecond
-	return &copied
+	clone := *a
+	clone.draftWriter, clone.Lifetime = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}, time.Duration(risk.MaxNotAfterMillis)*time.Millisecond
+	return &clone
 }
 
-// NoteTrial adds the trial of a rule set to the draft. It does nothing if the author sends its commands.
+// NoteTrial attaches a rule set's trial results to the draft. It does nothing if the author is not
+// drafting.
 func (a *Author) NoteTrial(trial *DraftTrial) {
 	if a.draftWriter == nil || trial == nil {
 		return
 	}
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
-	copied := *trial
-	if len(copied.Text) > maxDraftComment {
-		copied.Text = strings.ToValidUTF8(copied.Text[:maxDraftComment], "")
+	clone := *trial
+	if len(clone.Text) > maxDraftComment {
+		clone.Text = strings.ToValidUTF8(clone.Text[:maxDraftComment], "")
 	}
-	a.draftWriter.draft.Trial = &copied
+	a.draftWriter.draft.Trial = &clone
 }
 
 // KeyIDs returns the ids of the author's keys.
@@ -74,15 +75,15 @@ func (a *Author) KeyIDs() (ids []risk.ID) {
 
 // Sending returns a copy of the author that sends its commands instead of writing them to a draft.
 func (a *Author) Sending() *Author {
-	copied := *a
+	clone := *a
 	if a.draftWriter != nil {
-		copied.draftWriter, copied.Lifetime = nil, a.draftWriter.lifetime
+		clone.draftWriter, clone.Lifetime = nil, a.draftWriter.lifetime
 	}
-	return &copied
+	return &clone
 }
 
-// addToDraft adds a command to the draft, and returns a [DraftedError] if that succeeds. It also records the command
-// in the outbox, because another person can send the draft.
+// addToDraft adds a command to the draft and returns a [DraftedError] on success. It records the
+// command in the outbox now, because someone else may send it.
 func (a *Author) addToDraft(signed *risk.Signed) error {
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
@@ -120,14 +121,14 @@ func (a *Author) signDraft(c *risk.Command, bodies []risk.Body) (*risk.Signed, e
 	return signed, nil
 }
 
-// NewCosigner returns an author that signs drafts of other persons with the given keys, and sends them. Without a
-// key, it can still send a draft.
+// NewCosigner returns an author for signing and sending other people's drafts. Sending needs no
+// keys.
 func NewCosigner(c *Client, keys ...ed25519.PrivateKey) (*Author, error) {
 	outbox, err := c.outbox()
 	return &Author{Keys: keys, To: c, Outbox: outbox}, err
 }
 
-// AuditorKeys returns the keys that can sign together with the hub's keys: all keys in use of live
+// AuditorKeys returns the keys that may cosign with the hub: the unretired keys of all live
 // auditors.
 func AuditorKeys(list []*apiv1.Institution, now time.Time) (signers []risk.Signer, err error) {
 	for _, institution := range list {
@@ -149,18 +150,18 @@ func AuditorKeys(list []*apiv1.Institution, now time.Time) (signers []risk.Signe
 	return signers, nil
 }
 
-// VerifyAmong is like [CommandDraft.Verify], but also accepts the keys of auditors if the draft has
-// only decisions about complaints.
+// VerifyAmong is like [CommandDraft.Verify], but also accepts auditors' keys if the draft contains
+// only complaint decisions.
 func (d *CommandDraft) VerifyAmong(network risk.Hash, institutions []*apiv1.Institution, now time.Time) error {
 	return d.verify(network, now, func(reporter risk.ID) []*apiv1.AuthorKey {
-		at := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
-		if at < 0 {
+		index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
+		if index < 0 {
 			return nil
 		}
-		if auditor := institutions[at].Role == risk.RoleAuditor.String() && d.isDecision(); reporter != d.Author() && !auditor {
+		if isAuditor := institutions[index].Role == risk.RoleAuditor.String() && d.isDecision(); reporter != d.Author() && !isAuditor {
 			return nil
 		}
-		return institutions[at].AuthorKeys
+		return institutions[index].AuthorKeys
 	})
 }
 
@@ -217,9 +218,9 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 	return receipts, nil
 }
 
-// firstAnswer is a Submitter that finds out whether somebody else has already sent a command. Only
-// the answer to the first attempt shows this. A later answer can also report a repetition because
-// an earlier attempt of this program has succeeded.
+// firstAnswer is a Submitter that detects whether someone else already sent a command. It looks
+// only at the first response, because a retry may also be reported as a duplicate of our own
+// attempt.
 type firstAnswer struct {
 	to         Submitter
 	hasAnswer  bool

@@ -16,25 +16,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub enters the payments from before the first closed day as earlier totals
-// ([figures.EarlierTotals]). Nodes store them like a closed day of the hub, under the date
-// [risk.EarlierTotalsDate]. Only the hub can put a hash for this date into the ledger, so readers
-// accept only totals that have this hash.
+// Institutions report their payment figures daily, which is called closing a day. Payments from
+// before the first closed day are entered once by the hub, as [figures.EarlierTotals]. Nodes store
+// them as a closed day with the special date [risk.EarlierTotalsDate]. Only the hub can commit a
+// hash for that date to the ledger, and readers accept only totals that match it.
 
-// EarlierTotalsNode stores closed days, and returns their hashes in the ledger. [Client] implements
-// EarlierTotalsNode.
+// EarlierTotalsNode is the part of [Client] that stores closed days and looks up their hashes in
+// the ledger.
 type EarlierTotalsNode interface {
 	FigureNode
-	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
+	DayCommitments(ctx context.Context, from, sender string) (map[risk.Hash]bool, error)
 }
 
-// EarlierTotalsChange is the effect that new earlier totals have. [PlanEarlierTotals] returns it, and
-// [EarlierTotalsChange.Send] makes it.
+// EarlierTotalsChange is a planned update of the earlier totals. [PlanEarlierTotals] creates it,
+// and [EarlierTotalsChange.Send] applies it.
 type EarlierTotalsChange struct {
-	// State is entered, corrected, unchanged, sealed again or differs, as for a [Closing].
+	// State is "entered", "corrected", "unchanged", "sealed again" or "differs", as for a
+	// [Closing].
 	State string
-	// Totals are the new totals with their version. Before is nil if there were none, or if they
-	// cannot be read.
+	// Totals are the new totals. Before is the previous version, or nil if it is missing or
+	// unreadable.
 	Totals, Before *figures.EarlierTotals
 
 	node        EarlierTotalsNode
@@ -42,8 +43,8 @@ type EarlierTotalsChange struct {
 	isCommitted bool // the ledger has the hash of Totals
 }
 
-// PlanEarlierTotals compares earlier totals with the totals that the hub has entered before. Other
-// totals need a correction. If correct is not set, their state is "differs".
+// PlanEarlierTotals compares totals with the stored version. If they differ, the state is
+// "corrected" if correct is set, and "differs" otherwise.
 func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, correct bool, now time.Time) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 		return nil, err
 	}
 	c := &EarlierTotalsChange{Totals: &totals, node: node, readers: readers}
-	lastVersion := len(committed) // the ledger has a version even if the node has lost its files
+	lastVersion := len(committed) // the ledger survives the loss of a node's files
 	if len(stored) > 0 {
 		lastVersion, c.Before = int(stored[0].Version), decryptEarlierTotals(stored[0], keys)
 	}
@@ -115,10 +116,10 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 	return nil
 }
 
-// Send stores the totals, and then puts their hash into the ledger. It does nothing in the states
-// "unchanged" and "differs". Reports leave out totals without a hash, so a run that fails between the
-// two steps has to be repeated.
-func (c *EarlierTotalsChange) Send(ctx context.Context, to Sender, now time.Time) error {
+// Send stores the totals and then commits their hash to the ledger. It does nothing in the states
+// "unchanged" and "differs". If it fails between the two steps, run it again, because reports
+// ignore uncommitted totals.
+func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.Time) error {
 	if c.State == "unchanged" || c.State == "differs" {
 		return nil
 	}
@@ -135,7 +136,7 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, to Sender, now time.Time
 		return err
 	}
 	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.Commits())}
-	if _, err := to.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
+	if _, err := sender.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
 		return fmt.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
 	}
 	return nil
@@ -151,10 +152,10 @@ func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.Earli
 	return totals
 }
 
-// readEarlierTotals returns the earlier totals for a report of the hub or an auditor. A member gets
-// none, because they include the payments of all institutions. isUnread means that the ledger has a
-// hash of earlier totals, but no totals with this hash can be read.
-func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.EarlierTotals, isUnread bool, err error) {
+// readEarlierTotals returns the earlier totals if the caller is the hub or an auditor. Members may
+// not see them, because they cover all institutions. isUnreadable is true if the ledger has a hash
+// but no matching totals can be decrypted.
+func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
 	ledger, hasLedger := node.(committedNode)
 	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, false, nil
@@ -179,8 +180,8 @@ func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.Ear
 	return nil, true, nil
 }
 
-// maxAskedDays is the longest period for which a node lists closed days at once.
-const maxAskedDays = 800
+// maxDaysPerRequest is the longest period that a node lists in one request.
+const maxDaysPerRequest = 800
 
 // closedDaysUntil returns all closed days up to a date, the oldest first.
 func closedDaysUntil(ctx context.Context, node MonthNode, until string) (days []*apiv1.ClosedDay, err error) {
@@ -189,12 +190,12 @@ func closedDaysUntil(ctx context.Context, node MonthNode, until string) (days []
 	if err := errors.Join(fromErr, err); err != nil {
 		return nil, err
 	}
-	for from = from.AddDate(0, 0, 1); !from.After(last); from = from.AddDate(0, 0, maxAskedDays) {
-		part, err := node.KeptDays(ctx, from.Format(time.DateOnly), min(from.AddDate(0, 0, maxAskedDays-1).Format(time.DateOnly), until), false)
+	for from = from.AddDate(0, 0, 1); !from.After(last); from = from.AddDate(0, 0, maxDaysPerRequest) {
+		batch, err := node.KeptDays(ctx, from.Format(time.DateOnly), min(from.AddDate(0, 0, maxDaysPerRequest-1).Format(time.DateOnly), until), false)
 		if err != nil {
 			return nil, err
 		}
-		days = append(days, part...)
+		days = append(days, batch...)
 	}
 	return days, nil
 }

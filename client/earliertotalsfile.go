@@ -26,11 +26,11 @@ var earlierTotalsTable = []listfile.Field{
 // EarlierTotalsRows returns the options for reading a file with earlier totals.
 func EarlierTotalsRows(o RowOptions) RowOptions { return o.WithFields(earlierTotalsTable) }
 
-// multipleOfPayments matches a unit such as 万笔 in the title of the counts.
+// multipleOfPayments matches a multiplier such as "thousands" or 万 in the count column's title.
 var multipleOfPayments = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
 
-// ReadTotals reads a file in which each row has the number and the amount of many payments. It adds
-// up rows with the same words. It uses the defaults and Reject of s, and leaves its book empty.
+// ReadTotals reads a file of payment counts and amounts, and merges rows of the same category. It
+// uses the defaults and the Reject callback of s, but does not add to its book.
 func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
 		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {
@@ -52,7 +52,7 @@ func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 		if err != nil {
 			return nil, bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
 		}
-		if IsTotal(strings.TrimLeft(row.Text, ",;|\t")) || slices.ContainsFunc(row.Cells, IsTotal) { // such as 银联,小计
+		if IsTotal(strings.TrimLeft(row.Text, ",;|\t")) || slices.ContainsFunc(row.Cells, IsTotal) { // a subtotal row
 			continue
 		}
 		s.Read++
@@ -67,15 +67,16 @@ func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	}
 }
 
-// isUnlabelledSum reports whether a row has only numbers, and its count is the sum of the last rows before it.
-func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, before []figures.Figure) bool {
+// isUnlabelledSum reports whether a row looks like a subtotal: it has no category, and its count is
+// the sum of the rows just above it.
+func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, previous []figures.Figure) bool {
 	for i, c := range columns {
 		if row.Cells[i] != "" && c.Field != "count" && c.Field != "currency" && !strings.HasPrefix(c.Field, "amount") {
 			return false
 		}
 	}
 	sum := int64(0)
-	for _, f := range slices.Backward(before) {
+	for _, f := range slices.Backward(previous) {
 		if sum += f.Count; sum == figure.Count {
 			return true
 		}
@@ -83,19 +84,19 @@ func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, before [
 	return false
 }
 
-func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (f figures.Figure, err error) {
+func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (figure figures.Figure, err error) {
 	if row.Fault != "" {
-		return f, row.Err()
+		return figure, row.Err()
 	}
 	q, amountText := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, ""
-	f.Rail, f.Wallet = s.Rail, walletOf(columns, row)
+	figure.Rail, figure.Wallet = s.Rail, walletOf(columns, row)
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
 		case c.Field == "count":
-			f.Count, err = parseCount(text)
+			figure.Count, err = parseCount(text)
 		case text == "" || c.Field == walletNameField.Name:
 		case c.Field == "rail" || c.Field == "channel" || c.Field == "scene":
-			err = setWord(&f.Words, c.Field, text)
+			err = setWord(&figure.Words, c.Field, text)
 		default:
 			if strings.HasPrefix(c.Field, "amount") {
 				amountText = text
@@ -103,22 +104,22 @@ func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (f figu
 			err = q.Set(c.Field, text)
 		}
 		if err != nil {
-			return f, err
+			return figure, err
 		}
 	}
 	if amountText == "" {
-		return f, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; write the total amount of these payments")
+		return figure, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; write the total amount of these payments")
 	}
 	if err := s.setAmount(&q); err != nil {
-		return f, err
+		return figure, err
 	}
 	if err := validateSign(amountText, q.Payment.Currency); err != nil {
-		return f, err
+		return figure, err
 	}
-	if f.Amount, f.Currency = q.Payment.Amount, q.Payment.Currency; f.Count == 0 && f.Amount > 0 {
-		return f, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: is 0, but the amount is not; correct one of them")
+	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {
+		return figure, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: is 0, but the amount is not; correct one of them")
 	}
-	return f, f.Fill(q.Payment.PayerCountry, q.Payment.Country)
+	return figure, figure.Fill(q.Payment.PayerCountry, q.Payment.Country)
 }
 
 // parseCount reads a number of payments, such as 1,250,000.

@@ -15,15 +15,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Exception is an institution's own advice about one identifier, until a given time.
+// Exception is an institution's private, temporary override of the advice for one identifier. The
+// API calls it an Override.
 type Exception struct {
 	Kind    risk.Kind
-	Value   string // the identifier as the user has written it; it is not sent
+	Value   string // the raw identifier; only its hashes are sent
 	Advice  risk.Advice
 	Until   time.Time
 	Comment string
-	// Anybody permits values that identify nobody in particular, such as NULL or qq.com, and ranges
-	// such as 0.0.0.0/0. The exception then applies to all payments with this value.
+	// Anybody permits values that match many people, such as NULL, qq.com or 0.0.0.0/0.
 	Anybody bool
 }
 
@@ -43,8 +43,8 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 		ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}, nil
 }
 
-// scopeOf returns the range that an identifier covers, such as an IP prefix. It returns nil for an
-// identifier without a range.
+// scopeOf returns the range that an identifier covers, such as an IP prefix, or nil if it is not a
+// range.
 func scopeOf(kind risk.Kind, raw string) (*apiv1.Scope, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil || s.Scope == (risk.Scope{}) {
@@ -53,7 +53,7 @@ func scopeOf(kind risk.Kind, raw string) (*apiv1.Scope, error) {
 	return &apiv1.Scope{Family: uint32(s.Scope.Family), Length: uint32(s.Scope.Length)}, nil
 }
 
-// PutOverride sets an exception on the asked node.
+// PutOverride sets an exception on the node.
 func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Override, error) {
 	in, err := c.makeOverride(ctx, e)
 	if err != nil {
@@ -68,7 +68,7 @@ func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Overrid
 	return out.GetOverrides(), err
 }
 
-// RemoveOverride ends an exception before its time.
+// RemoveOverride ends an exception early.
 func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string) ([]*apiv1.Override, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -79,8 +79,8 @@ func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string)
 		return nil, err
 	}
 	var remaining *apiv1.OverridesResponse
-	for part := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
-		in := &apiv1.Override{Kind: kind.String(), Tokens: part, Advice: risk.Allow.String()}
+	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
+		in := &apiv1.Override{Kind: kind.String(), Tokens: batch, Advice: risk.Allow.String()}
 		remaining, err = query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
 			return apiv1.NewOverridesClient(conn).RemoveOverride(ctx, in)
 		})
@@ -92,7 +92,7 @@ func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string)
 }
 
 // EndOverride is like [Client.RemoveOverride], but also reports whether an exception was in force.
-// A node of the first release does not return that. EndOverride then reports true.
+// First-release nodes do not say, so for them it reports true.
 func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (remaining []*apiv1.Override, ended bool, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -103,8 +103,8 @@ func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (r
 		return nil, false, err
 	}
 	in := &apiv1.OverrideBatch{}
-	for part := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
-		in.Overrides = append(in.Overrides, &apiv1.Override{Kind: kind.String(), Tokens: part})
+	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
+		in.Overrides = append(in.Overrides, &apiv1.Override{Kind: kind.String(), Tokens: batch})
 	}
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, in)
@@ -117,29 +117,28 @@ func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (r
 	return remaining, isOldNode || out.GetChanged() > 0, err
 }
 
-// isOldNodeError reports whether an error means that a node of the first release does not know the
-// called method.
+// isOldNodeError reports whether err is how a first-release node rejects an unknown method.
 func isOldNodeError(err error) bool {
 	code := status.Code(err)
 	return code == codes.Unimplemented || code == codes.PermissionDenied
 }
 
-// Overrides lists the exceptions that the asked node knows.
+// Overrides lists the node's exceptions.
 func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 	var list []*apiv1.Override
 	err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		list = nil
 		stream, err := apiv1.NewOverridesClient(conn).ExportOverrides(ctx, &apiv1.OverridesRequest{})
 		for err == nil {
-			var part *apiv1.OverridesResponse
-			if part, err = stream.Recv(); err == nil {
-				list = append(list, part.Overrides...)
+			var batch *apiv1.OverridesResponse
+			if batch, err = stream.Recv(); err == nil {
+				list = append(list, batch.Overrides...)
 			}
 		}
 		if isEnd(err) {
 			return nil
 		}
-		if list == nil && isOldNodeError(err) { // a node of the first release has only this method
+		if list == nil && isOldNodeError(err) { // fall back for first-release nodes
 			out, listErr := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
 			list, err = out.GetOverrides(), listErr
 		}
@@ -148,15 +147,14 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 	return list, err
 }
 
-// HasEndedWithEpoch reports whether an exception no longer has an effect, because its tokens were made
-// with a token key that is no longer in use. The parameter epochs has the epochs of the keys that
-// the network uses; see [Client.Network].
+// HasEndedWithEpoch reports whether an exception has lapsed because the hashing key for its tokens
+// was retired. Keys are numbered by epoch, and epochs lists those in use; see [Client.Network].
 func HasEndedWithEpoch(o *apiv1.Override, epochs []uint32) bool {
 	return len(o.Tokens) > 0 && len(epochs) > 0 &&
 		!slices.ContainsFunc(o.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch >= slices.Min(epochs) })
 }
 
-// EndedOverrides returns the exceptions that have ended with their epoch.
+// EndedOverrides returns the exceptions for which [HasEndedWithEpoch] is true.
 func (c *Client) EndedOverrides(ctx context.Context) (ended []*apiv1.Override, err error) {
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -169,12 +167,11 @@ func (c *Client) EndedOverrides(ctx context.Context) (ended []*apiv1.Override, e
 	return slices.DeleteFunc(list, func(o *apiv1.Override) bool { return !HasEndedWithEpoch(o, network.Epochs) }), nil
 }
 
-// RemoveOverrides removes exceptions that an earlier call has returned. It returns the number of
-// exceptions that the node still had.
+// RemoveOverrides removes previously fetched exceptions and returns how many still existed.
 func (c *Client) RemoveOverrides(ctx context.Context, list []*apiv1.Override) (removed int, err error) {
-	for part := range slices.Chunk(list, maxExceptionBatch) {
-		withoutAdvice := make([]*apiv1.Override, len(part))
-		for i, o := range part {
+	for batch := range slices.Chunk(list, maxExceptionBatch) {
+		withoutAdvice := make([]*apiv1.Override, len(batch))
+		for i, o := range batch {
 			withoutAdvice[i] = &apiv1.Override{Kind: o.Kind, Tokens: o.Tokens}
 		}
 		n, err := c.EndOverrides(ctx, withoutAdvice)
@@ -185,26 +182,26 @@ func (c *Client) RemoveOverrides(ctx context.Context, list []*apiv1.Override) (r
 	return removed, nil
 }
 
-// OverridesWithoutListing returns at most the given number of exceptions that were set without a
-// listing, and reports whether there are more. It leaves out the exceptions that an import has set
-// together with listings, because there may be millions.
+// OverridesWithoutListing returns up to limit standalone exceptions, and reports whether there are
+// more. It skips the exceptions that imports create alongside listings, which can number in the
+// millions.
 func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list []*apiv1.Override, more bool, err error) {
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-		ctx, stop := context.WithCancel(ctx)
-		defer stop()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
 		list, more = nil, false
 		stream, err := apiv1.NewOverridesClient(conn).ExportOverrides(ctx, &apiv1.OverridesRequest{})
 		for err == nil {
-			var part *apiv1.OverridesResponse
-			if part, err = stream.Recv(); err != nil {
+			var batch *apiv1.OverridesResponse
+			if batch, err = stream.Recv(); err != nil {
 				break
 			}
-			firstOfImport := slices.IndexFunc(part.Overrides, func(o *apiv1.Override) bool { return o.Reporter != "" })
+			firstOfImport := slices.IndexFunc(batch.Overrides, func(o *apiv1.Override) bool { return o.Reporter != "" })
 			if firstOfImport < 0 {
-				firstOfImport = len(part.Overrides)
+				firstOfImport = len(batch.Overrides)
 			}
-			list = append(list, part.Overrides[:firstOfImport]...)
-			if more = len(list) > limit; more || firstOfImport < maxExceptionBatch { // exceptions without a listing come first
+			list = append(list, batch.Overrides[:firstOfImport]...)
+			if more = len(list) > limit; more || firstOfImport < maxExceptionBatch { // standalone exceptions are exported first
 				list = list[:min(limit, len(list))]
 				return nil
 			}
@@ -225,50 +222,47 @@ func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ende
 	return int(out.GetChanged()), err
 }
 
-// maxExceptionBatch is the largest number of exceptions in a message to a node.
+// maxExceptionBatch is the maximum number of exceptions in a message to a node.
 const maxExceptionBatch = 1024
 
-// PutOverrides sets many exceptions on the asked node, and returns the number of subjects whose
-// exception has changed. An exception that an import sets together with a listing does not replace
-// an exception that was set without a listing. With an empty list, PutOverrides only finds out
-// whether the node accepts exceptions.
+// PutOverrides sets exceptions in bulk and returns how many changed. An exception from an import
+// never replaces a standalone exception. An empty list only tests whether the node accepts
+// exceptions.
 func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (changed int, err error) {
 	for {
-		part := list[:min(len(list), maxExceptionBatch)]
-		list = list[len(part):]
-		out, failed := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
-			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, &apiv1.OverrideBatch{Overrides: part})
+		batch := list[:min(len(list), maxExceptionBatch)]
+		list = list[len(batch):]
+		out, putErr := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
+			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, &apiv1.OverrideBatch{Overrides: batch})
 		})
-		if changed += int(out.GetChanged()); failed != nil || len(list) == 0 {
-			return changed, failed
+		if changed += int(out.GetChanged()); putErr != nil || len(list) == 0 {
+			return changed, putErr
 		}
 	}
 }
 
-// OwnExceptions describes the exceptions that an import sets for the subjects that it lists.
+// OwnExceptions configures the exceptions that an import creates for the subjects it lists.
 type OwnExceptions struct {
-	// Advice is the mildest advice that a check of such a subject can return. It must be stricter
-	// than allow.
+	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice
 	// To sets the exceptions on a node, as [Client.PutOverrides] does.
 	To func(context.Context, []*apiv1.Override) (changed int, err error)
 }
 
-// setOwnExceptions sets exceptions for the listings of a command, except listings that the network
-// has refused.
+// setOwnExceptions creates an exception for each accepted listing of a command.
 func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.Receipt) error {
 	var list []*apiv1.Override
-	epoch := uint32(run.Keys.ring.Epochs()[0]) // the newest epoch, which the listings have
+	epoch := uint32(run.Keys.ring.Epochs()[0]) // listings use the newest epoch
 	for i, outcome := range receipt.Outcomes {
 		if outcome.Status == risk.Refused.String() {
 			continue
 		}
 		item := &command.items[i]
 		if item.List == risk.ListWatch && run.Template.Item.List != risk.ListWatch {
-			continue // a weak alias, which may be the name of another person
+			continue // a weak alias may match an unrelated person
 		}
 		if risk.IsVictimType(item.Code) {
-			continue // checks warn the payer because of the listing itself
+			continue // the listing itself already warns the payer
 		}
 		override := &apiv1.Override{Kind: item.Kind.String(), Advice: run.Own.Advice.String(), ExpiresAtMs: item.Expiry, Reporter: run.Reporter.String(), ListedAtLeaf: receipt.Leaf,
 			Comment: fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
@@ -291,18 +285,17 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	return nil
 }
 
-// LastWithdrawalTime returns the time at which the last listing of a subject was taken back, in Unix
-// milliseconds. It returns zero if no listing was taken back, or if a listing is in force or
-// suspended.
-func LastWithdrawalTime(list []*apiv1.Listing) (at int64) {
+// LastWithdrawalTime returns when the last of the listings was withdrawn, in Unix milliseconds. It
+// returns zero if none was withdrawn, or if any is still in force or suspended.
+func LastWithdrawalTime(list []*apiv1.Listing) (latest int64) {
 	for _, l := range list {
 		switch l.State {
 		case risk.Withdrawn.String(), risk.LiftedError.String(), risk.Undone.String():
-			at = max(at, l.EndedAtMs)
+			latest = max(latest, l.EndedAtMs)
 		case risk.Expired.String():
 		default:
 			return 0
 		}
 	}
-	return at
+	return latest
 }

@@ -18,14 +18,14 @@ func (n *fakeNode) PutOverride(_ context.Context, in *apiv1.Override) (*apiv1.Ov
 	return &apiv1.OverridesResponse{Overrides: n.overrides}, nil
 }
 
-// An exception for a placeholder or for the whole internet would apply to everybody.
+// An exception for a placeholder value or a huge IP range would apply to many unrelated payments.
 func TestSharedValueNeedsAnybody(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
 	c := dialNode(t, p, n.address, "")
 	for _, test := range []struct {
 		kind             risk.Kind
-		value, wantError string // beginning of the error; empty if the value is accepted
+		value, wantError string // wantError is a prefix; empty means success
 	}{
 		{risk.KindIP, "0.0.0.0/0", "ip: is a range with the addresses of many"},
 		{risk.KindIP, "203.0.0.0/8", "ip: is a range with the addresses of many"},

@@ -11,50 +11,52 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// extension has listings whose records have not changed, and have the same dates. The dates extend all of them or
-// none, because the ledger is shortest if all outcomes of a command are the same.
+// extension groups unchanged listings that get the same new dates. Either all of them move their
+// expiry or none does, because the ledger stores uniform outcomes most compactly.
 type extension struct {
 	expiry, sourceDate int64
 
 	listings []matchedListing // not sent yet
-	searched int              // number of them that are in no dense command
+	searched int              // prefix of listings that sendDenseExtensions has seen
 }
 
-// matchedListing is a listing that has the content of a record. It takes 16 bytes.
+// matchedListing is an existing listing that matches an imported record. It is packed into 16
+// bytes.
 type matchedListing struct {
 	leaf   uint64
 	item   uint16
-	size   uint8  // number of identifiers in its case
-	record uint32 // number of the record among the waiting ones
+	size   uint8  // number of listings in its case
+	record uint32 // index among the buffered records
 }
 
 func (l matchedListing) id() risk.ListingID { return risk.ListingID{Leaf: l.leaf, Item: l.item} }
 
-// sendWaiting extends the listings of the unchanged records, and then sends the other waiting records as reports.
-// These include the records whose extension the network has refused. isLast is true at the end of the list.
+// sendWaiting flushes the buffered records. It extends the listings of unchanged records first. It
+// then sends the remaining records as reports, including any whose extension was refused. isLast
+// marks the end of the file.
 func (run *importRun) sendWaiting(isLast bool) error {
 	if err := run.finishComparisons(0); err != nil || run.waiting == nil {
 		return err
 	}
-	w := run.waiting
-	if err := w.records.finish(); err != nil {
+	waiting := run.waiting
+	if err := waiting.records.finish(); err != nil {
 		return temporaryFileError(err)
 	}
-	if err := run.sendExtensions(w, isLast); err != nil {
+	if err := run.sendExtensions(waiting, isLast); err != nil {
 		return err
 	}
-	if err := run.setExceptionsOfExtended(w); err != nil {
+	if err := run.setExceptionsOfExtended(waiting); err != nil {
 		return err
 	}
-	if slices.Contains(w.isSent, true) {
-		if err := w.visitCommands(true, func(command *pendingCommand) error {
+	if slices.Contains(waiting.needsReport, true) {
+		if err := waiting.visitCommands(true, func(command *pendingCommand) error {
 			run.send(command)
 			return run.ctx.Err()
 		}); err != nil {
 			return err
 		}
 	}
-	run.waitForCommands() // the next comparisons must see their effect
+	run.waitForCommands() // later comparisons must see these commands
 	run.stopComparing()
 	run.comparedSize = 0
 	return run.ctx.Err()
@@ -71,18 +73,19 @@ func (run *importRun) waitForCommands() {
 }
 
 const (
-	// denseEvery is the number of newly collected listings among which an import looks for dense commands.
+	// denseEvery is how many new listings accumulate before sendDenseExtensions examines them.
 	denseEvery = 4 * risk.MaxItems
-	// maxDenseLeaves is the largest number of leaves whose listings a dense command names. Each leaf takes up to 74
-	// bytes of the command.
+	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
+	// adds up to 74 bytes to the command.
 	maxDenseLeaves = 4
 )
 
-// sendDenseExtensions sends some commands before the list ends, so that the nodes work while the import reads. These
-// are full commands whose ids are close to each other. A list has them if its order has not changed.
-func (run *importRun) sendDenseExtensions(w *waitingImport) {
-	for i := range w.extensions {
-		e := &w.extensions[i]
+// sendDenseExtensions sends some Extend commands early, so that the nodes can work while the file
+// is still being read. It sends only dense commands: full ones whose listing IDs are close
+// together. These occur when the file's order has not changed.
+func (run *importRun) sendDenseExtensions(waiting *waitingImport) {
+	for i := range waiting.extensions {
+		e := &waiting.extensions[i]
 		if len(e.listings)-e.searched < denseEvery {
 			continue
 		}
@@ -91,7 +94,7 @@ func (run *importRun) sendDenseExtensions(w *waitingImport) {
 		for len(rest) > 0 {
 			ids, n, isFull := nextExtended(rest)
 			if isFull && countLeaves(ids) <= maxDenseLeaves {
-				run.startExtension(w, e, ids, rest[:n])
+				run.startExtension(waiting, e, ids, rest[:n])
 			} else {
 				e.listings = append(e.listings, rest[:n]...)
 			}
@@ -101,34 +104,34 @@ func (run *importRun) sendDenseExtensions(w *waitingImport) {
 	}
 }
 
-// sendExtensions sends the remaining [risk.Extend] commands, and waits for the outcomes of all.
-func (run *importRun) sendExtensions(w *waitingImport, showsProgress bool) error {
-	total, done := 0, func(int) {}
-	for _, e := range w.extensions {
+// sendExtensions sends the remaining [risk.Extend] commands and waits for all of them to finish.
+func (run *importRun) sendExtensions(waiting *waitingImport, showsProgress bool) error {
+	total, reportProgress := 0, func(int) {}
+	for _, e := range waiting.extensions {
 		total += len(e.listings)
 	}
 	if showsProgress && total > 0 {
-		done = run.beginStage("extend", total)
+		reportProgress = run.beginStage("extend", total)
 	}
-	for i := range w.extensions {
-		e := &w.extensions[i]
+	for i := range waiting.extensions {
+		e := &waiting.extensions[i]
 		if len(e.listings) < minExtended {
-			run.recordNotExtended(w, e.listings)
-			done(len(e.listings))
+			run.recordNotExtended(waiting, e.listings)
+			reportProgress(len(e.listings))
 			continue
 		}
 		for rest := sortListings(e.listings); len(rest) > 0 && run.ctx.Err() == nil; {
 			ids, n, _ := nextExtended(rest)
-			run.startExtension(w, e, ids, rest[:n])
+			run.startExtension(waiting, e, ids, rest[:n])
 			rest = rest[n:]
-			done(n)
+			reportProgress(n)
 		}
 	}
-	w.extending.Wait()
-	for _, record := range w.notExtended {
-		w.isSent[record] = true
+	waiting.extending.Wait()
+	for _, record := range waiting.notExtended {
+		waiting.needsReport[record] = true
 	}
-	return cmp.Or(w.extendErr, run.ctx.Err())
+	return cmp.Or(waiting.extendErr, run.ctx.Err())
 }
 
 func sortListings(listings []matchedListing) []matchedListing {
@@ -148,23 +151,23 @@ func countLeaves(ids []risk.ListingID) (n int) {
 	return n
 }
 
-// startExtension starts to send one command. If too many commands are in flight, it first waits.
-func (run *importRun) startExtension(w *waitingImport, e *extension, ids []risk.ListingID, listings []matchedListing) {
+// startExtension sends one command in the background. It blocks while too many are in flight.
+func (run *importRun) startExtension(waiting *waitingImport, e *extension, ids []risk.ListingID, listings []matchedListing) {
 	command := &risk.Extend{Size: run.comparedSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
-	w.extending.Add(1)
+	waiting.extending.Add(1)
 	run.group.Go(func() error {
-		defer w.extending.Done()
-		err := run.sendExtension(w, command, listings)
+		defer waiting.extending.Done()
+		err := run.sendExtension(waiting, command, listings)
 		run.mu.Lock()
 		defer run.mu.Unlock()
-		w.extendErr = cmp.Or(w.extendErr, err)
+		waiting.extendErr = cmp.Or(waiting.extendErr, err)
 		return err
 	})
 }
 
-// nextExtended returns the ids for one command from sorted listings, and the number n of listings that they cover.
-// Several records can have the same listing. The command changes at most [risk.MaxItems] listings, including the
-// other listings of their cases.
+// nextExtended takes the IDs for one command from sorted listings. n is the number of entries
+// consumed, including duplicates. A command may affect at most [risk.MaxItems] listings, counting
+// every listing of each case.
 func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
 	changed := 0
 	for ; n < len(listings); n++ {
@@ -180,12 +183,12 @@ func nextExtended(listings []matchedListing) (ids []risk.ListingID, n int, isFul
 	return ids, n, changed == risk.MaxItems
 }
 
-// sendExtension sends one command, and counts the records of its listings. If the network refuses a listing or
-// the command, the records are sent as reports later. They then get the same outcome or reason as any other record.
-func (run *importRun) sendExtension(w *waitingImport, command *risk.Extend, listings []matchedListing) error {
+// sendExtension sends one command and counts the outcomes. Refused records are resent later as
+// ordinary reports, which gives them a proper outcome or error.
+func (run *importRun) sendExtension(waiting *waitingImport, command *risk.Extend, listings []matchedListing) error {
 	receipt, err := run.To.Do(run.ctx, command, nil, nil)
 	if _, isRefused := errors.AsType[*RefusedError](err); isRefused {
-		run.recordNotExtended(w, listings)
+		run.recordNotExtended(waiting, listings)
 		return nil
 	}
 	if err != nil {
@@ -197,16 +200,16 @@ func (run *importRun) sendExtension(w *waitingImport, command *risk.Extend, list
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	at := -1
+	outcomeIndex := -1
 	for i, l := range listings {
 		isRepeated := i > 0 && l.id() == listings[i-1].id()
 		if !isRepeated {
-			at++
+			outcomeIndex++
 		}
-		outcome := receipt.Outcomes[at]
+		outcome := receipt.Outcomes[outcomeIndex]
 		switch {
 		case outcome.Status == risk.Refused.String():
-			w.notExtended = append(w.notExtended, l.record)
+			waiting.notExtended = append(waiting.notExtended, l.record)
 		case outcome.Status == risk.Extended.String() && !isRepeated:
 			run.result.Extended++
 		default:
@@ -219,33 +222,35 @@ func (run *importRun) sendExtension(w *waitingImport, command *risk.Extend, list
 	return nil
 }
 
-// recordNotExtended records that the records of some listings have to be sent as reports.
-func (run *importRun) recordNotExtended(w *waitingImport, listings []matchedListing) {
+// recordNotExtended marks the listings' records to be sent as reports.
+func (run *importRun) recordNotExtended(waiting *waitingImport, listings []matchedListing) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	for _, l := range listings {
-		w.notExtended = append(w.notExtended, l.record)
+		waiting.notExtended = append(waiting.notExtended, l.record)
 	}
 }
 
-// setExceptionsOfExtended sets the institution's own exceptions for the records that were not sent as reports.
-func (run *importRun) setExceptionsOfExtended(w *waitingImport) error {
+// setExceptionsOfExtended creates our advice overrides for the records that were extended rather
+// than reported.
+func (run *importRun) setExceptionsOfExtended(waiting *waitingImport) error {
 	if run.Own == nil {
 		return nil
 	}
 	accepted := &apiv1.Outcome{Status: risk.Extended.String()}
-	return w.visitCommands(false, func(command *pendingCommand) error {
+	return waiting.visitCommands(false, func(command *pendingCommand) error {
 		receipt := &apiv1.Receipt{Leaf: run.extendedSize - 1, Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items))}
 		return run.setOwnExceptions(command, receipt)
 	})
 }
 
-// visitCommands makes commands of the waiting records that have to be sent as reports, or of the other ones.
-func (w *waitingImport) visitCommands(isSent bool, each func(*pendingCommand) error) error {
+// visitCommands batches into commands the buffered records whose needsReport flag equals the
+// argument, and calls visit for each command.
+func (waiting *waitingImport) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
-	err := w.records.visit(func(number int) bool { return w.isSent[number] == isSent }, func(row Row, parts []casePart) error {
+	err := waiting.records.visit(func(number int) bool { return waiting.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {
 		if !command.hasSpaceFor(parts) {
-			if err := each(command); err != nil {
+			if err := visit(command); err != nil {
 				return err
 			}
 			command = newPendingCommand()
@@ -258,5 +263,5 @@ func (w *waitingImport) visitCommands(isSent bool, each func(*pendingCommand) er
 	if err != nil || len(command.items) == 0 {
 		return err
 	}
-	return each(command)
+	return visit(command)
 }

@@ -132,7 +132,7 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 // sendUndo sends these cases again in small commands.
 func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, error) {
 	receipt, err := u.To.Do(ctx, p, nil, nil)
-	if err != nil || len(p.Listings) <= fewItems || len(receipt.Outcomes) != len(p.Listings) {
+	if err != nil || len(p.Listings) <= safeBatchSize || len(receipt.Outcomes) != len(p.Listings) {
 		return receipt, err
 	}
 	var retries []int
@@ -141,7 +141,7 @@ func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, e
 			retries = append(retries, i)
 		}
 	}
-	for indexes := range slices.Chunk(retries, fewItems) {
+	for indexes := range slices.Chunk(retries, safeBatchSize) {
 		part := *p
 		part.Listings = nil
 		for _, i := range indexes {
