@@ -24,7 +24,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeAuditData has the answers of a [fakeNode] to the auditor's pages.
+// fakeAuditData holds a [fakeNode]'s responses for the auditor's pages.
 type fakeAuditData struct {
 	status      *apiv1.StatusResponse
 	statusError error // returned by NetworkStatus
@@ -39,17 +39,17 @@ func (n *fakeAuditData) FindInstitution(context.Context, string) (*apiv1.Institu
 	return n.institution, nil
 }
 
-// fakeLedger is a ledger that a test has written.
+// fakeLedger is an in-memory ledger with canned results.
 type fakeLedger struct {
 	lines           []*audit.Line // newest first
 	account         audit.Account
 	verifyError     error // returned by Verify
 	nodes           []*apiv1.Node
-	pastAnswer      *apiv1.CheckResponse // answer to checks of a past state
-	answerError     error                // reason why the past answer is not known any more
+	pastAnswer      *apiv1.CheckResponse // returned by fakePastState.Ask
+	answerError     error                // returned by fakePastState.Ask
 	checkpointError error                // returned by Checkpoint
 
-	rebuiltHeads []risk.Head // states that were rebuilt
+	rebuiltHeads []risk.Head // one per call to Then
 }
 
 func (l *fakeLedger) signed() *audit.Signed {
@@ -75,10 +75,10 @@ func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Acc
 }
 
 func (l *fakeLedger) Back(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxLines, _ int) ([]*audit.Line, audit.Span, error) {
-	last := uint64(len(l.lines))
-	found := l.lines[last-span.Until : last-span.From]
-	found = found[:min(maxLines, len(found))]
-	return found, audit.Span{From: span.From, Until: span.Until - uint64(len(found))}, nil
+	size := uint64(len(l.lines))
+	lines := l.lines[size-span.Until : size-span.From]
+	lines = lines[:min(maxLines, len(lines))]
+	return lines, audit.Span{From: span.From, Until: span.Until - uint64(len(lines))}, nil
 }
 
 func (l *fakeLedger) SizeAt(context.Context, *audit.Signed, time.Time) (uint64, error) {
@@ -89,7 +89,7 @@ func (l *fakeLedger) Entry(_ context.Context, _ *audit.Signed, index uint64) (*a
 	return l.lines[uint64(len(l.lines))-1-index], nil
 }
 
-func (l *fakeLedger) Then(_ context.Context, _ *audit.Signed, size uint64, _ time.Time, _ string, progress func(done, of uint64)) (console.RestoredNetwork, error) {
+func (l *fakeLedger) Then(_ context.Context, _ *audit.Signed, size uint64, _ time.Time, _ string, progress func(done, total uint64)) (console.RestoredNetwork, error) {
 	progress(size, size)
 	l.rebuiltHeads = append(l.rebuiltHeads, risk.Head{Size: size})
 	return &fakePastState{l}, nil
@@ -102,10 +102,10 @@ func (s *fakePastState) Ask(context.Context, *client.Question) (*apiv1.CheckResp
 }
 func (s *fakePastState) Close() error { return nil }
 
-func withAuditorRole(t *testing.T, n *fakeNode) *fakeNode { return withRole(t, n, "auditor") }
+func withAuditorRole(t *testing.T, node *fakeNode) *fakeNode { return withRole(t, node, "auditor") }
 
-// withRole gives a node a profile whose certificate has the role, and returns the node.
-func withRole(t *testing.T, n *fakeNode, role string) *fakeNode {
+// withRole gives the node's profile a certificate with the given role, and returns the node.
+func withRole(t *testing.T, node *fakeNode, role string) *fakeNode {
 	t.Helper()
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -123,18 +123,18 @@ func withRole(t *testing.T, n *fakeNode, role string) *fakeNode {
 			t.Fatal(err)
 		}
 	}
-	n.profile.CA, n.profile.Certificate, n.profile.Key = filepath.Join(dir, "tls.pem"), filepath.Join(dir, "tls.pem"), filepath.Join(dir, "tls.key")
-	if actualRole := n.profile.Role(); actualRole != role {
-		t.Fatalf("the certificate is of role %q", actualRole)
+	node.profile.CA, node.profile.Certificate, node.profile.Key = filepath.Join(dir, "tls.pem"), filepath.Join(dir, "tls.pem"), filepath.Join(dir, "tls.key")
+	if actualRole := node.profile.Role(); actualRole != role {
+		t.Fatalf("certificate has unexpected role %q", actualRole)
 	}
-	return n
+	return node
 }
 
-// waitForPage reloads a page until its task is over, and returns the text.
-func (p *webClient) waitForPage(page string) (text string) {
-	p.t.Helper()
-	await.Condition(p.t, "the end of the work of "+page, func() bool {
-		text = p.read(200, page)
+// waitForPage reloads a page until its background task has finished, and returns the body.
+func (web *webClient) waitForPage(page string) (text string) {
+	web.t.Helper()
+	await.Condition(web.t, "the background task of "+page, func() bool {
+		text = web.get(200, page)
 		return !strings.Contains(text, `id="live"`)
 	})
 	return text
@@ -148,7 +148,7 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 	nodes := []*apiv1.Node{{Name: "n1", Institution: "Hub", Http: "127.0.0.1:3"}, {Name: "n2", Institution: "Acme Bank", Http: "127.0.0.1:4"}}
 	passedReport := &audit.Report{Origin: "risk.example", Size: 41, Before: 30, SignedBy: "n1", Signer: "Hub", Cosigners: []audit.Cosigner{{Node: "n2", Institution: "Acme Bank"}}}
 	healthyNode := audit.NodeReport{Name: "n1", Institution: "Hub", Size: 41, Records: 7}
-	for _, c := range []struct {
+	for _, tc := range []struct {
 		name    string
 		account audit.Account
 		err     error
@@ -166,21 +166,21 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 		{"a node that signs no checkpoint", audit.Account{Report: passedReport, Alarms: []audit.Alarm{{Text: "it has diverged", Accused: []string{"n2"}}}}, nil, []string{"n2 (Acme Bank): the node signs no checkpoint"}},
 		{"damaged results of the last verification", audit.Account{}, &audit.KeptError{Dir: "x", Reason: "is damaged"}, []string{"No node is to blame"}},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			ledger := &fakeLedger{account: c.account, verifyError: c.err, nodes: nodes}
+		t.Run(tc.name, func(t *testing.T) {
+			ledger := &fakeLedger{account: tc.account, verifyError: tc.err, nodes: nodes}
 			console.UseAuditLedger(t, ledger)
-			n := withAuditorRole(t, &fakeNode{profile: client.Profile{HTTP: "127.0.0.1:3"}})
-			p := openConsole(t, n, "")
-			wantTexts(t, p.read(200, "verify"), "Nothing was verified on this machine yet")
-			p.send(200, "verify")
-			page := p.waitForPage("verify")
-			wantTexts(t, page, c.want...)
-			wantTexts(t, p.read(200, "verify.csv"), "risk.example")
+			node := withAuditorRole(t, &fakeNode{profile: client.Profile{HTTP: "127.0.0.1:3"}})
+			web := openConsole(t, node, "")
+			wantTexts(t, web.get(200, "verify"), "Nothing was verified on this machine yet")
+			web.post(200, "verify")
+			page := web.waitForPage("verify")
+			wantTexts(t, page, tc.want...)
+			wantTexts(t, web.get(200, "verify.csv"), "risk.example")
 			if _, rest, hasEvidence := strings.Cut(page, "verify/evidence/"); hasEvidence {
 				name, _, _ := strings.Cut(rest, `"`)
-				wantTexts(t, p.read(200, "verify/evidence/"+name), "two_roots")
+				wantTexts(t, web.get(200, "verify/evidence/"+name), "two_roots")
 			}
-			p.read(404, "verify/evidence/report.json")
+			web.get(404, "verify/evidence/report.json")
 		})
 	}
 }
@@ -188,36 +188,36 @@ func TestVerificationNamesNodesWithErrors(t *testing.T) {
 func TestFailedVerificationKeepsLastReport(t *testing.T) {
 	ledger := &fakeLedger{account: audit.Account{Report: &audit.Report{Size: 41}}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "Nothing is wrong")
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong")
 	ledger.verifyError = &audit.ForbiddenError{Text: "not for you"}
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "The last verification did not finish", "not for you", "Nothing is wrong")
-	wantTexts(t, p.waitForPage("verify?lang=zh-CN"), "最近一次核验未完成", "节点不向该证书提供这些内容")
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "The last verification did not finish", "not for you", "Nothing is wrong")
+	wantTexts(t, web.waitForPage("verify?lang=zh-CN"), "最近一次核验未完成", "节点不向该证书提供这些内容")
 }
 
 func TestVerificationPageCountsNewEntries(t *testing.T) {
 	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.Account{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "Nothing is wrong.</strong>", "No entry and no node was left unchecked")
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "No entry and no node was left unchecked")
 	ledger.lines = append([]*audit.Line{newLine(2, "listings", audit.Phrase{}), newLine(1, "listings", audit.Phrase{})}, ledger.lines...)
-	wantTexts(t, p.read(200, "ledger"), "Not verified on this machine yet: 2.")
-	page := p.read(200, "verify")
+	wantTexts(t, web.get(200, "ledger"), "Not verified on this machine yet: 2.")
+	page := web.get(200, "verify")
 	wantTexts(t, page, "Nothing is wrong. Newer entries, not verified yet: 2.")
-	wantTexts(t, p.read(200, "verify?lang=zh-CN"), "另有新增记录 2 条，尚未核验")
+	wantTexts(t, web.get(200, "verify?lang=zh-CN"), "另有新增记录 2 条，尚未核验")
 	ledger.checkpointError = errors.New("no answer")
-	pageWithoutCheckpoint := p.read(200, "verify?lang=en")
+	pageWithoutCheckpoint := web.get(200, "verify?lang=en")
 	wantTexts(t, pageWithoutCheckpoint, "There may be newer entries")
 	if strings.Contains(page+pageWithoutCheckpoint, "No entry and no node was left unchecked") {
-		t.Error("the page says that nothing was left out, but there are newer entries")
+		t.Error("page claims that everything was checked, although there are unverified entries")
 	}
 }
 
 func TestMembersCannotVerifyLedger(t *testing.T) {
-	wantTexts(t, openConsole(t, &fakeNode{}, "").read(400, "verify"), "profile: is a member", "only to the auditor and the hub")
+	wantTexts(t, openConsole(t, &fakeNode{}, "").get(400, "verify"), "profile: is a member", "only to the auditor and the hub")
 }
 
 func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
@@ -229,48 +229,48 @@ func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
 	listingEntry.Author, listingEntry.Outcomes, listingEntry.Results = acme, map[string]int{"created": 2}, []risk.Outcome{{Status: risk.Created}, {Status: risk.Refused, Refusal: risk.BadField}}
 	ledger := &fakeLedger{lines: []*audit.Line{refusedEntry, listingEntry, newLine(0, "found", audit.Phrase{Format: "%s", Args: []any{"testnet"}})}}
 	console.UseAuditLedger(t, ledger)
-	n := &fakeNode{profile: client.Profile{Reporter: acme.String(), Institution: "Acme Bank"}, institutions: []*apiv1.Institution{{Reporter: acme.String()}}}
-	p := openConsole(t, n, "")
-	wantTexts(t, p.read(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "found the network: testnet", "Entries: 3 (numbers 0 to 2).")
-	wantTexts(t, p.read(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "报送或解除名单记录", "新增 2")
-	p.read(200, "ledger?lang=en")
-	wantTexts(t, p.read(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with the key <code>17000000")
-	wantTexts(t, p.read(200, "ledger/1.csv"), "0,created,'1.0")
-	wantTexts(t, p.read(200, "ledger?from=2026-01-31T12:00&to=&kind=found"), `ledger?from=2026-01-31T12%3A00%3A00`)
-	wantTexts(t, p.read(400, "ledger?from=x&institution=y&listing=z"), "“From”: ", "“Institution”: ", "“Listing”: ")
-	p.read(404, "ledger/x")
-	p.read(404, "ledger/1.exe")
+	node := &fakeNode{profile: client.Profile{Reporter: acme.String(), Institution: "Acme Bank"}, institutions: []*apiv1.Institution{{Reporter: acme.String()}}}
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "found the network: testnet", "Entries: 3 (numbers 0 to 2).")
+	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "报送或解除名单记录", "新增 2")
+	web.get(200, "ledger?lang=en")
+	wantTexts(t, web.get(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with the key <code>17000000")
+	wantTexts(t, web.get(200, "ledger/1.csv"), "0,created,'1.0")
+	wantTexts(t, web.get(200, "ledger?from=2026-01-31T12:00&to=&kind=found"), `ledger?from=2026-01-31T12%3A00%3A00`)
+	wantTexts(t, web.get(400, "ledger?from=x&institution=y&listing=z"), "“From”: ", "“Institution”: ", "“Listing”: ")
+	web.get(404, "ledger/x")
+	web.get(404, "ledger/1.exe")
 }
 
 func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	ledger := &fakeLedger{lines: make([]*audit.Line, 41), pastAnswer: &apiv1.CheckResponse{Advice: "deny", Size: 12}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, &fakeNode{}, "")
-	wantTexts(t, p.read(200, "then?size=12"), `value="12"`)
-	wantTexts(t, p.send(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size” is missing", `value="203.0.113.9"`)
-	wantTexts(t, p.send(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "remove the size or the time")
+	web := openConsole(t, &fakeNode{}, "")
+	wantTexts(t, web.get(200, "then?size=12"), `value="12"`)
+	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size” is missing", `value="203.0.113.9"`)
+	wantTexts(t, web.post(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "remove the size or the time")
 	for i, size := range []string{"12", "12", "13"} {
-		p.send(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")
-		page := p.waitForPage("then/" + string(rune('0'+i)))
+		web.post(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")
+		page := web.waitForPage("then/" + string(rune('0'+i)))
 		wantTexts(t, page, "Answer when the ledger had "+size+" entries", "deny", "203.0.113.9", "then?size="+size)
 	}
 	if len(ledger.rebuiltHeads) != 2 {
-		t.Errorf("the states %v were restored, want two", ledger.rebuiltHeads)
+		t.Errorf("got rebuilt states %v, want 2", ledger.rebuiltHeads)
 	}
-	response, err := p.http.PostForm(p.root+"then", url.Values{"size": {"42"}, "kind": {"ip"}, "value": {"203.0.113.9"}})
-	for ; err == nil && response.StatusCode == 200; response, err = p.http.Get(p.root + "then/3") { // while the task runs
-		p.readBody(200, response, err)
+	response, err := web.client.PostForm(web.root+"then", url.Values{"size": {"42"}, "kind": {"ip"}, "value": {"203.0.113.9"}})
+	for ; err == nil && response.StatusCode == 200; response, err = web.client.Get(web.root + "then/3") { // poll while the task runs
+		web.readBody(200, response, err)
 		time.Sleep(10 * time.Millisecond)
 	}
-	wantTexts(t, p.readBody(400, response, err), "the ledger has 41 entries, and not 42 yet", `name="size" value="42"`, `value="203.0.113.9"`)
+	wantTexts(t, web.readBody(400, response, err), "the ledger has 41 entries, and not 42 yet", `name="size" value="42"`, `value="203.0.113.9"`)
 }
 
 func TestPastAnswerCanBeUnknown(t *testing.T) {
 	at := time.UnixMilli(1_790_000_000_000)
 	ledger := &fakeLedger{lines: make([]*audit.Line, 41), pastAnswer: &apiv1.CheckResponse{Advice: "allow", Size: 12}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, &fakeNode{}, "")
-	for i, c := range []struct {
+	web := openConsole(t, &fakeNode{}, "")
+	for i, tc := range []struct {
 		reason           audit.UnknownAnswerError
 		english, chinese string
 	}{
@@ -278,12 +278,12 @@ func TestPastAnswerCanBeUnknown(t *testing.T) {
 		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the words of listing 51.0 are not kept", "名单记录 51.0 的内容不再保留"},
 		{audit.UnknownAnswerError{Unidentified: 3}, "may have been about this payment: 3", "可能与该笔交易有关的名单记录和保护名单：3 条"},
 	} {
-		ledger.answerError = &c.reason
-		p.read(200, "then?lang=en")
-		p.send(200, "then", "size", "12", "kind", "ip", "value", "203.0.113.9")
+		ledger.answerError = &tc.reason
+		web.get(200, "then?lang=en")
+		web.post(200, "then", "size", "12", "kind", "ip", "value", "203.0.113.9")
 		page := "then/" + string(rune('0'+i))
-		wantTexts(t, p.waitForPage(page), "Not known any more", c.english, "Answer from the listings whose contents are still kept")
-		wantTexts(t, p.waitForPage(page+"?lang=zh-CN"), "当时的应答已无法确定", c.chinese)
+		wantTexts(t, web.waitForPage(page), "Not known any more", tc.english, "Answer from the listings whose contents are still kept")
+		wantTexts(t, web.waitForPage(page+"?lang=zh-CN"), "当时的应答已无法确定", tc.chinese)
 	}
 }
 
@@ -291,12 +291,12 @@ func TestLedgerMarksSealedTexts(t *testing.T) {
 	sealedEntry, partlySealedEntry := newLine(1, "answer_complaints", audit.Phrase{}), newLine(0, "complain", audit.Phrase{})
 	sealedEntry.Sealed, partlySealedEntry.Sealed, partlySealedEntry.Why = true, true, "another shop"
 	console.UseAuditLedger(t, &fakeLedger{lines: []*audit.Line{sealedEntry, partlySealedEntry}})
-	p := openConsole(t, &fakeNode{}, "")
-	wantTexts(t, p.read(200, "ledger"), "<small>sealed</small>", "<small>another shop; sealed</small>")
-	wantTexts(t, p.read(200, "ledger?lang=zh-CN"), "<small>已加密</small>")
+	web := openConsole(t, &fakeNode{}, "")
+	wantTexts(t, web.get(200, "ledger"), "<small>sealed</small>", "<small>another shop; sealed</small>")
+	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "<small>已加密</small>")
 }
 
-func TestEachAlarmOfNodeIsExplainedInChinese(t *testing.T) {
+func TestEveryNodeAlarmHasChineseExplanation(t *testing.T) {
 	source, err := os.ReadFile("../node/alarms/kinds.go")
 	if err != nil {
 		t.Fatal(err)
@@ -315,6 +315,6 @@ func TestEachAlarmOfNodeIsExplainedInChinese(t *testing.T) {
 		}
 	}
 	if count != len(explained) || count < 30 {
-		t.Errorf("%d alarms are explained, nodes have %d", len(explained), count)
+		t.Errorf("got %d explained alarms, want %d", len(explained), count)
 	}
 }

@@ -20,8 +20,9 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// auditedNetwork has two nodes and a listing.
-func auditedNetwork(t *testing.T) (*testnet.Local, *client.Client) {
+// newAuditedNetwork starts a network with two nodes and one listing, and returns it with an auditor's
+// client.
+func newAuditedNetwork(t *testing.T) (*testnet.Local, *client.Client) {
 	t.Helper()
 	network := newNetwork(t, 2).Local
 	if _, err := reportBadMerchant(t, network); err != nil {
@@ -35,9 +36,9 @@ func auditedNetwork(t *testing.T) (*testnet.Local, *client.Client) {
 	return network, auditor
 }
 
-// changeRecord flips a bit of the listing directly in the database of a node, and returns the
-// node's institution.
-func changeRecord(t *testing.T, network *testnet.Local) (institution string) {
+// corruptListing flips a bit of the listing directly in one node's database, and returns that node's
+// institution.
+func corruptListing(t *testing.T, network *testnet.Local) (institution string) {
 	t.Helper()
 	lastNode := network.Plan.Nodes[len(network.Plan.Nodes)-1]
 	if err := network.Kill(lastNode.Name); err != nil {
@@ -73,49 +74,49 @@ func changeRecord(t *testing.T, network *testnet.Local) (institution string) {
 }
 
 func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
-	network, auditor := auditedNetwork(t)
-	p := openConsole(t, auditor, "")
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "Nothing is wrong", "from the founding on", "as the ledger says", "member-1")
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "Nothing is wrong", "of them were verified before")
+	network, auditor := newAuditedNetwork(t)
+	web := openConsole(t, auditor, "")
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "from the founding on", "as the ledger says", "member-1")
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them were verified before")
 
-	page := p.read(200, "ledger?kind=listings")
+	page := web.get(200, "ledger?kind=listings")
 	wantTexts(t, page, "report or end listings", "created 1", `<td class="p2">institution A</td>`)
 	_, rest, _ := strings.Cut(page, `<tr><td><a href="`)
 	entry, _, _ := strings.Cut(rest, `"`)
 	_, entry, _ = strings.Cut(entry, "ledger/")
-	wantTexts(t, p.read(200, "ledger/"+entry), "ledger?listing="+entry+".0")
-	wantTexts(t, p.read(200, "ledger?listing="+entry+".0"), "created 1")
-	wantTexts(t, p.read(200, "listings/"+entry+".0"), "What was reported")
-	wantTexts(t, p.read(400, "listings/"+entry+".9"), "has no listing with this number")
-	page, _ = p.searchFor("91200")
+	wantTexts(t, web.get(200, "ledger/"+entry), "ledger?listing="+entry+".0")
+	wantTexts(t, web.get(200, "ledger?listing="+entry+".0"), "created 1")
+	wantTexts(t, web.get(200, "listings/"+entry+".0"), "What was reported")
+	wantTexts(t, web.get(400, "listings/"+entry+".9"), "has no listing with this number")
+	page, _ = web.searchFor("91200")
 	wantTexts(t, page, "Nothing was found for", "The last entry of the ledger is ")
 	key, err := tree.ParseVerifier(auditor.Profile().LogKey)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if proven, err := audit.VerifyProof([]byte(p.read(200, "ledger/"+entry+".json")), key); err != nil || proven.Command.Params.Kind() != risk.KindListings {
-		t.Errorf("the proof proves %+v, %v", proven, err)
+	if proven, err := audit.VerifyProof([]byte(web.get(200, "ledger/"+entry+".json")), key); err != nil || proven.Command.Params.Kind() != risk.KindListings {
+		t.Errorf("VerifyProof = %+v, %v; want a listings command", proven, err)
 	}
 
-	// An entry's number is the size of the ledger before it.
-	wantTexts(t, p.checkPastState("size", entry), "Not listed", "allow")
-	wantTexts(t, p.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
+	// An entry's number equals the ledger size just before it.
+	wantTexts(t, web.checkPastState("size", entry), "Not listed", "allow")
+	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
 
-	// The reporter lifts the listing as an error. This destroys the texts of the listing, so the
-	// past answer is not known any more.
+	// Lifting a listing as an error erases its contents, so the past answer can no longer be
+	// reconstructed.
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	liftAsError(t, network, entry+".0")
-	wantTexts(t, p.checkPastState("size", size), "Not known any more", "listing "+entry+".0 was ended as an error on ")
-	wantTexts(t, p.checkPastState("size", entry), "Not listed", "allow")
+	wantTexts(t, web.checkPastState("size", size), "Not known any more", "listing "+entry+".0 was ended as an error on ")
+	wantTexts(t, web.checkPastState("size", entry), "Not listed", "allow")
 
-	institution := changeRecord(t, network)
-	p.send(200, "verify")
-	wantTexts(t, p.waitForPage("verify"), "Something is wrong", "("+institution+"): the records of the node differ from the ledger")
+	institution := corruptListing(t, network)
+	web.post(200, "verify")
+	wantTexts(t, web.waitForPage("verify"), "Something is wrong", "("+institution+"): the records of the node differ from the ledger")
 }
 
-// liftAsError lifts a listing of the hub as an error.
+// liftAsError withdraws one of the hub's listings as erroneous.
 func liftAsError(t *testing.T, network *testnet.Local, listing string) {
 	t.Helper()
 	hub, err := network.Client("hub", "")
@@ -133,11 +134,11 @@ func liftAsError(t *testing.T, network *testnet.Local, listing string) {
 	}
 }
 
-// checkPastState checks the listed merchant as of a moment in the past, and waits for the answer.
-func (p *webClient) checkPastState(name, moment string) string {
-	p.t.Helper()
-	response, err := p.http.PostForm(p.root+"then", url.Values{name: {moment}, "role": {"payee"}, "kind": {"merchant"}, "value": {badMerchant}})
-	p.readBody(200, response, err)
+// checkPastState checks the listed merchant as of a past moment and waits for the answer.
+func (web *webClient) checkPastState(name, moment string) string {
+	web.t.Helper()
+	response, err := web.client.PostForm(web.root+"then", url.Values{name: {moment}, "role": {"payee"}, "kind": {"merchant"}, "value": {badMerchant}})
+	web.readBody(200, response, err)
 	_, page, _ := strings.Cut(response.Request.URL.Path, "/then/")
-	return p.waitForPage("then/" + page)
+	return web.waitForPage("then/" + page)
 }

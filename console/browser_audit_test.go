@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// checkPrinted checks that the printed page has the texts, and no links or buttons.
+// checkPrinted verifies that the print view contains the texts and no links or buttons.
 func (phone *phoneBrowser) checkPrinted(texts ...string) {
 	phone.t.Helper()
 	setMedia := func(media string) {
@@ -22,55 +22,55 @@ func (phone *phoneBrowser) checkPrinted(texts ...string) {
 	defer setMedia("")
 	phone.wantShown("printed", "#verdict", texts...)
 	if runAction(phone, chromedp.Evaluate[bool]("[...document.querySelectorAll('button, nav, main a')].some(e => e.checkVisibility())")) {
-		phone.t.Error("links and buttons are printed")
+		phone.t.Error("print view contains links or buttons")
 	}
 }
 
 func TestAuditorWorksByKeyboardOnPhone(t *testing.T) {
-	network, auditor := auditedNetwork(t)
+	network, auditor := newAuditedNetwork(t)
 	cases := []struct{ language, empty, good, entry, proof, pastForm, answer string }{
 		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Time of the answer", "Answer when the ledger had 8"},
 		{"zh-CN", "未进行过核验", "未发现问题", "报送或解除名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
 	}
-	for _, c := range cases {
-		t.Run(c.language, func(t *testing.T) {
-			phone := startBrowser(t, c.language)
+	for _, tc := range cases {
+		t.Run(tc.language, func(t *testing.T) {
+			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("")))
-			phone.checkPage("verify", "main form", c.empty)
+			phone.checkPage("verify", "main form", tc.empty)
 			phone.focusElement("main button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("verified", "#verdict", c.good, "n1", "n2")
-			phone.checkPrinted(c.good, "member-1")
+			phone.checkPage("verified", "#verdict", tc.good, "n1", "n2")
+			phone.checkPrinted(tc.good, "member-1")
 
 			phone.focusElement("nav a[href$='/ledger']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("ledger", "main table", c.entry)
+			phone.checkPage("ledger", "main table", tc.entry)
 			phone.focusElement("main table a")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("entry", "main dl", c.proof)
+			phone.checkPage("entry", "main dl", tc.proof)
 
 			phone.focusElement("nav a[href$='/then']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("then", "main form", c.pastForm)
+			phone.checkPage("then", "main form", tc.pastForm)
 			phone.focusElement("#size")
 			phone.pressKeys("8")
 			phone.focusElement("select[name=kind]")
-			phone.pressKeys(kb.Home) // chooses merchant
+			phone.pressKeys(kb.Home) // selects "merchant"
 			phone.focusElement("input[name=value]")
 			phone.pressKeys(badMerchant, kb.Enter)
-			phone.checkPage("answer of then", ".verdict", c.answer, badMerchant, "7.0")
+			phone.checkPage("answer of then", ".verdict", tc.answer, badMerchant, "7.0")
 		})
 	}
 
-	institution := changeRecord(t, network)
-	for _, c := range []struct{ language, wrong string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
-		t.Run("a node whose state was changed, "+c.language, func(t *testing.T) {
-			phone := startBrowser(t, c.language)
+	institution := corruptListing(t, network)
+	for _, tc := range []struct{ language, wrong string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
+		t.Run("corrupted node, "+tc.language, func(t *testing.T) {
+			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, auditor).Link("verify")))
 			phone.checkPage("verify again", "main form")
 			phone.focusElement("main button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("wrong", "#verdict", c.wrong)
+			phone.checkPage("wrong", "#verdict", tc.wrong)
 		})
 	}
 }

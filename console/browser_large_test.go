@@ -26,10 +26,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var crowdPictures = flag.String("crowd", "", "directory for pictures of the pages of a network of 170 institutions; empty writes none")
+var largeScreenshotDir = flag.String("crowd", "", "directory for pictures of the pages of a network of 170 institutions; empty writes none")
 
-// findBadLayout finds the texts of a page that are cut off or overlap.
-const findBadLayout = `(() => {
+// findBadLayoutScript is a script that finds clipped or overlapping text.
+const findBadLayoutScript = `(() => {
 	const found = [], boxes = [], hidden = "option, title, datalist, script, .vh, .skip";
 	const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 	while (texts.nextNode()) {
@@ -37,7 +37,7 @@ const findBadLayout = `(() => {
 		if (!node.data.trim() || parent.closest(hidden) || !parent.checkVisibility()) continue;
 		for (let e = parent; e && e !== document.body; e = e.parentElement) {
 			const style = getComputedStyle(e);
-			if (e instanceof HTMLElement && (style.overflowX === "hidden" && e.scrollWidth > e.clientWidth + 1 || style.overflowY === "hidden" && e.scrollHeight > e.clientHeight + 1)) found.push("is cut: " + node.data.trim());
+			if (e instanceof HTMLElement && (style.overflowX === "hidden" && e.scrollWidth > e.clientWidth + 1 || style.overflowY === "hidden" && e.scrollHeight > e.clientHeight + 1)) found.push("clipped: " + node.data.trim());
 		}
 		range.selectNodeContents(node);
 		const region = parent.closest(".wide")?.getBoundingClientRect(), fixed = parent.closest(".top, .side");
@@ -51,28 +51,28 @@ const findBadLayout = `(() => {
 		const text = field.selectedOptions ? field.selectedOptions[0]?.text : field.value, style = getComputedStyle(field), pen = document.createElement("canvas").getContext("2d");
 		pen.font = style.font;
 		const room = field.clientWidth - parseFloat(style.paddingLeft) - parseFloat(style.paddingRight);
-		if (text && field.type !== "checkbox" && field.type !== "hidden" && pen.measureText(text).width > room + 1) found.push("is cut in its field: " + text);
+		if (text && field.type !== "checkbox" && field.type !== "hidden" && pen.measureText(text).width > room + 1) found.push("clipped in its field: " + text);
 	}
 	boxes.sort((a, b) => a.top - b.top);
 	boxes.forEach((a, i) => {
 		for (let j = i + 1; j < boxes.length && boxes[j].top < a.bottom; j++) {
 			const b = boxes[j];
-			if (a.node !== b.node && a.fixed === b.fixed && a.left + 1 < b.right && b.left + 1 < a.right) found.push("lies upon " + a.node.data.trim() + ": " + b.node.data.trim());
+			if (a.node !== b.node && a.fixed === b.fixed && a.left + 1 < b.right && b.left + 1 < a.right) found.push("overlaps " + a.node.data.trim() + ": " + b.node.data.trim());
 		}
 	});
 	return [...new Set(found)].slice(0, 8);
 })()`
 
-// closeDays adds two days of final figures for each institution: yesterday, and the last day of the
-// last month. The figures are encrypted for the profile of the node.
-func (n *fakeNode) closeDays(t *testing.T) {
+// closeDays adds each institution's final figures for yesterday and for the last day of last month.
+// The figures are encrypted for the node's profile.
+func (node *fakeNode) closeDays(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "own.seal")
 	sealingKey, err := client.NewSealingKey(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.profile.SealingKeys = []string{file}
+	node.profile.SealingKeys = []string{file}
 	for i := range institutionCount {
 		for _, date := range []string{lastMonth().Format("2006-01-02"), time.Now().AddDate(0, 0, -1).Format(time.DateOnly)} {
 			text, err := json.Marshal(figures.Day{Date: date, Version: 1, Institution: bankName(i), Figures: []figures.Figure{
@@ -84,20 +84,20 @@ func (n *fakeNode) closeDays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			n.days = append(n.days, &apiv1.ClosedDay{Institution: bankName(i), Date: date, Version: 1, ClosedAtMs: time.Now().UnixMilli(), Sealed: sealedFigures})
+			node.days = append(node.days, &apiv1.ClosedDay{Institution: bankName(i), Date: date, Version: 1, ClosedAtMs: time.Now().UnixMilli(), Sealed: sealedFigures})
 		}
 	}
 }
 
-// reportAll makes a console read a ledger in which each institution has reported a merchant.
-func reportAll(t *testing.T, c *console.Console) {
+// useLedgerWithAllReporters gives the console a ledger in which every institution has reported one merchant.
+func useLedgerWithAllReporters(t *testing.T, c *console.Console) {
 	t.Helper()
 	_, key, _ := ed25519.GenerateKey(nil)
 	public := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 	var leaves [][]byte
 	for i := range institutionCount {
 		now := time.Now().UnixMilli()
-		command := &risk.Command{Author: reporterOf(i), Time: now, NotAfter: now + 1000, Params: &risk.Listings{}, Signers: []risk.Signer{{Reporter: reporterOf(i), Key: public.ID(), Algorithm: risk.Ed25519}},
+		command := &risk.Command{Author: bankReporterID(i), Time: now, NotAfter: now + 1000, Params: &risk.Listings{}, Signers: []risk.Signer{{Reporter: bankReporterID(i), Key: public.ID(), Algorithm: risk.Ed25519}},
 			Items: []risk.Item{{Op: risk.ItemPublish, Commitment: risk.Hash{1}, Kind: risk.KindMerchant, Code: 12, Level: 1, List: risk.ListBlack, Expiry: now + 1e9, SourceDate: now, Origin: risk.Origin{Kind: risk.OriginOwn}}}}
 		header, err := command.Encode()
 		if err != nil {
@@ -108,12 +108,12 @@ func reportAll(t *testing.T, c *console.Console) {
 	c.UseLeaves(leaves...)
 }
 
-// largeLedger returns a verified ledger with all institutions.
+// largeLedger returns a verified ledger with one entry and one node per institution.
 func largeLedger() *fakeLedger {
 	ledger := &fakeLedger{account: audit.Account{Report: &audit.Report{Origin: "risk.example", Size: institutionCount, SignedBy: "n1", Signer: bankName(0)}}}
 	for i := range institutionCount {
-		entry := newLine(uint64(institutionCount-1-i), "listings", audit.Phrase{Format: "%s", Args: []any{reporterOf(i)}})
-		entry.Author = reporterOf(i)
+		entry := newLine(uint64(institutionCount-1-i), "listings", audit.Phrase{Format: "%s", Args: []any{bankReporterID(i)}})
+		entry.Author = bankReporterID(i)
 		ledger.lines = append(ledger.lines, entry)
 		ledger.account.Nodes = append(ledger.account.Nodes, audit.NodeReport{Name: fmt.Sprintf("n%d", i+1), Institution: bankName(i), Size: institutionCount, Records: 7})
 		ledger.account.Report.Cosigners = append(ledger.account.Report.Cosigners, audit.Cosigner{Node: fmt.Sprintf("n%d", i+1), Institution: bankName(i)})
@@ -121,25 +121,24 @@ func largeLedger() *fakeLedger {
 	return ledger
 }
 
-// largeNetworkPages are the pages that show institutions, entries of the inbox or holds.
+// largeNetworkPages lists, by role, the pages that show institutions, inbox entries or holds.
 var largeNetworkPages = map[string]string{
 	"member": "inbox inbox?all=no inbox?what=hold_asked holds holds?state=all&partner=%E4%B8%B4%E5%B1%BF holds/" + holdID + " holds/ask?partner=" + bankName(7) + " holds/partners warnings warnings/" + warningID + " warnings/send complaints permits network decisions/" + decisionID +
-		" about?subject=" + someSubject + " listings?subject=" + someSubject + " alerts rules",
-	"hub":     "today inbox?all=no institutions institutions/" + reporterOf(9).String() + " complaints complaints/" + strings.Repeat("0", 31) + "1 permits month network holds",
-	"auditor": "verify ledger ledger?institution=" + reporterOf(7).String() + " network month",
+		" about?subject=" + testSubject + " listings?subject=" + testSubject + " alerts rules",
+	"hub":     "today inbox?all=no institutions institutions/" + bankReporterID(9).String() + " complaints complaints/" + strings.Repeat("0", 31) + "1 permits month network holds",
+	"auditor": "verify ledger ledger?institution=" + bankReporterID(7).String() + " network month",
 }
 
-// Long names, thousands of entries and large amounts must fit into the pages, on a phone and on a
-// desktop.
+// Long names, thousands of entries and large amounts must fit on both a phone and a desktop.
 func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 	console.UseAuditLedger(t, largeLedger())
 	for role, pages := range largeNetworkPages {
-		c := largeNetworkDesk(t, role, func(n *fakeNode) { n.closeDays(t) })
-		reportAll(t, c)
+		c := startLargeNetworkConsole(t, role, func(node *fakeNode) { node.closeDays(t) })
+		useLedgerWithAllReporters(t, c)
 		if role == "auditor" {
-			p := openLink(t, c, "")
-			p.send(200, "verify")
-			p.waitForPage("verify")
+			web := openLink(t, c, "")
+			web.post(200, "verify")
+			web.waitForPage("verify")
 		}
 		for language, scheme := range map[string]string{"en": "light", "zh-CN": "dark"} {
 			t.Run(role+" "+language, func(t *testing.T) {
@@ -159,19 +158,19 @@ func TestPagesOfLargeNetworkHaveGoodLayout(t *testing.T) {
 	}
 }
 
-// checkLayout checks that all texts of the open page fit, on a phone and on a desktop. It saves
-// pictures if a flag asks for them.
+// checkLayout verifies that all text on the current page fits at phone and desktop widths. It saves
+// screenshots if -crowd is set.
 func (phone *phoneBrowser) checkLayout(name string) {
 	phone.t.Helper()
 	for _, width := range []int64{390, 1280} {
 		phone.run(chromedp.EmulateViewport(width, 900))
-		for _, problem := range append(runAction(phone, chromedp.Evaluate[[]string](findTooWide)), runAction(phone, chromedp.Evaluate[[]string](findBadLayout))...) {
+		for _, problem := range append(runAction(phone, chromedp.Evaluate[[]string](findTooWideScript)), runAction(phone, chromedp.Evaluate[[]string](findBadLayoutScript))...) {
 			phone.t.Errorf("%s, %d px: %s", name, width, problem)
 		}
-		if *crowdPictures == "" {
+		if *largeScreenshotDir == "" {
 			continue
 		}
-		file := filepath.Join(*crowdPictures, regexp.MustCompile(`[^A-Za-z0-9-]+`).ReplaceAllString(fmt.Sprint(name, "-", width), "-")+".png")
+		file := filepath.Join(*largeScreenshotDir, regexp.MustCompile(`[^A-Za-z0-9-]+`).ReplaceAllString(fmt.Sprint(name, "-", width), "-")+".png")
 		if err := os.WriteFile(file, runAction(phone, chromedp.CaptureScreenshot()), 0o600); err != nil {
 			phone.t.Fatal(err)
 		}

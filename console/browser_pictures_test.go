@@ -22,14 +22,13 @@ import (
 	"github.com/risknet/risknet/console"
 )
 
-var pictures = flag.String("pictures", "", "directory for the pictures of docs/console.md; empty writes none")
+var screenshotDir = flag.String("pictures", "", "directory for the pictures of docs/console.md; empty writes none")
 
-// maxPictureBytes is the largest size of one picture in the manual.
+// maxPictureBytes limits the size of a screenshot in the manual.
 const maxPictureBytes = 100 << 10
 
-// takePicture checks a page with [phoneBrowser.checkAccessible], and takes a picture of it for the
-// manual. The picture shows the top of the page on a desktop or, if element is not empty, this
-// element.
+// takePicture checks a page's accessibility and takes a screenshot for the manual. The screenshot
+// shows the given element or, if element is empty, the top of the page at desktop width.
 func (phone *phoneBrowser) takePicture(name, page, element string) {
 	phone.t.Helper()
 	phone.run(chromedp.EmulateViewport(1180, 960), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
@@ -48,17 +47,17 @@ func (phone *phoneBrowser) takePicture(name, page, element string) {
 		phone.t.Fatal(err)
 	}
 	if compressed.Len() > maxPictureBytes {
-		phone.t.Errorf("%s has %d bytes, and %d are allowed", name, compressed.Len(), maxPictureBytes)
+		phone.t.Errorf("%s: got %d bytes, want at most %d", name, compressed.Len(), maxPictureBytes)
 	}
-	if *pictures != "" {
-		if err := os.WriteFile(filepath.Join(*pictures, name+".png"), compressed.Bytes(), 0o644); err != nil { //nolint:gosec // for all to read
+	if *screenshotDir != "" {
+		if err := os.WriteFile(filepath.Join(*screenshotDir, name+".png"), compressed.Bytes(), 0o644); err != nil { //nolint:gosec // for all to read
 			phone.t.Error(err)
 		}
 	}
 }
 
-// reduceColours reduces a picture to its 256 most frequent colours. The file is then a third as
-// large.
+// reduceColours converts a picture to its 256 most frequent colours, which cuts the file to a
+// third.
 func reduceColours(picture image.Image) image.Image {
 	area := picture.Bounds()
 	colourAt := func(x, y int) color.RGBA {
@@ -112,24 +111,24 @@ func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
 	}
 
 	consoles := map[string]*console.Console{"start": startConsole(t, busyNode(time.Now())), "ask": startConsole(t, member), "hub": office.startConsole(office.ann), "draft": office.startConsole(office.bea), "verify": startConsole(t, connect("auditor"))}
-	openLink(t, consoles["ask"], "").send(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1017", "amount_decimal", "99.50", "currency", "CNY")
+	openLink(t, consoles["ask"], "").post(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1017", "amount_decimal", "99.50", "currency", "CNY")
 	ann := openLink(t, consoles["hub"], "rules")
 	rule := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
-	ann.sendFile(200, "rules/edit", "rule.yaml", []byte(rule), "do", "publish")
-	ann.send(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "2026-17")
-	draft := between(t, openLink(t, consoles["draft"], "drafts").read(200, "drafts"), "/drafts/", `"`)
+	ann.postFile(200, "rules/edit", "rule.yaml", []byte(rule), "do", "publish")
+	ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "2026-17")
+	draft := between(t, openLink(t, consoles["draft"], "drafts").get(200, "drafts"), "/drafts/", `"`)
 	auditor := openLink(t, consoles["verify"], "")
-	auditor.send(200, "verify")
+	auditor.post(200, "verify")
 	auditor.waitForPage("verify")
 
 	for _, language := range []string{"en", "zh"} {
 		phone := startBrowser(t, language)
-		for _, p := range []struct{ languages, name, desk, page, element string }{
+		for _, p := range []struct{ languages, name, consoleName, page, element string }{
 			{"en zh", "start", "start", "inbox", ""}, {"en", "ask", "ask", "ask/0", ""}, {"en", "today", "hub", "today", ""}, {"zh", "draft", "draft", "drafts/" + draft, ""},
-			{"en", "verify", "verify", "verify", "#report"}, // the page shows a local directory below it
+			{"en", "verify", "verify", "verify", "#report"}, // omits the local path shown further down
 		} {
 			if strings.Contains(p.languages, language) {
-				phone.takePicture(p.name+"-"+language, consoles[p.desk].Link(p.page), p.element)
+				phone.takePicture(p.name+"-"+language, consoles[p.consoleName].Link(p.page), p.element)
 			}
 		}
 	}

@@ -13,68 +13,68 @@ import (
 )
 
 func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
-	n, _ := realNodes(t)
-	for _, c := range []struct{ language, stopped, notice, other string }{
+	n, _ := startRealNodes(t)
+	for _, tc := range []struct{ language, stopped, notice, other string }{
 		{"en", "merchant is on the black list", "If you object", "异议申诉"},
 		{"zh-CN", "黑名单", "异议申诉", "If you object"},
 	} {
-		t.Run(c.language, func(t *testing.T) {
-			phone := startBrowser(t, c.language)
+		t.Run(tc.language, func(t *testing.T) {
+			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, n).Link("ask")))
 			phone.checkPage("ask", "form")
 			phone.focusElement("select[name=kind]")
-			phone.pressKeys(kb.Home) // chooses merchant
+			phone.pressKeys(kb.Home) // selects "merchant"
 			phone.focusElement("input[name=value]")
 			phone.pressKeys(badMerchant)
 			phone.focusElement("#transaction_id")
-			phone.pressKeys("P-"+c.language, kb.Enter)
-			phone.checkPage("answer", ".verdict", c.stopped)
+			phone.pressKeys("P-"+tc.language, kb.Enter)
+			phone.checkPage("answer", ".verdict", tc.stopped)
 
 			phone.focusElement("nav a[href$='/decisions']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("decisions", "main table", "P-"+c.language)
+			phone.checkPage("decisions", "main table", "P-"+tc.language)
 			phone.focusElement("main td a[href*='/decisions/']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("decision", "#result", c.stopped)
+			phone.checkPage("decision", "#result", tc.stopped)
 			phone.focusElement("a[href$='/appeal']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("notice", "#notice", c.notice, "P-"+c.language)
+			phone.checkPage("notice", "#notice", tc.notice, "P-"+tc.language)
 			phone.focusElement("main a[href*='?in=']")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("notice-in-the-other-language", "#notice", c.other)
+			phone.checkPage("notice-in-the-other-language", "#notice", tc.other)
 
 			if _, err := chromedp.Call(phone.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
 				t.Fatal(err)
 			}
 			if text := runAction(phone, chromedp.Evaluate[string]("[...document.querySelectorAll('.top, .side, .tabs, .foot, .small, h1')].filter(e => e.checkVisibility()).map(e => e.innerText).join()")); text != "" {
-				t.Errorf("the printed page also has %q", text)
+				t.Errorf("print view contains unwanted text %q", text)
 			}
 		})
 	}
 }
 
-func TestFileWithTwoBadLinesIsReportedByKeyboardOnPhone(t *testing.T) {
-	n, _ := realNodes(t)
-	for _, c := range []struct{ language, phones, trial, formErr, done string }{
+func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
+	n, _ := startRealNodes(t)
+	for _, tc := range []struct{ language, phones, trial, formErr, done string }{
 		{"en", "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n", "Would be listed", "has no country code", "The report is done"},
 		{"zh-CN", "手机号,备注\n13900139001,团伙\nabc,\n13900139002,\n12,\n", "可报送", "缺少国家代码", "报送完成"},
 	} {
-		t.Run(c.language, func(t *testing.T) {
+		t.Run(tc.language, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "phones.csv")
-			if err := os.WriteFile(file, []byte(c.phones), 0o600); err != nil {
+			if err := os.WriteFile(file, []byte(tc.phones), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			phone := startBrowser(t, c.language)
+			phone := startBrowser(t, tc.language)
 			phone.run(chromedp.Navigate(startConsole(t, n).Link("report")))
 			phone.checkPage("report", "form")
-			phone.focusElement("#file") // Enter would open a dialogue of the desktop
+			phone.focusElement("#file") // pressing Enter would open a native file dialog
 			phone.run(chromedp.SetUploadFiles(chromedp.CSS("#file"), []string{file}))
 			phone.focusElement("main form > p button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("trial", "main table", c.trial, c.formErr)
+			phone.checkPage("trial", "main table", tc.trial, tc.formErr)
 			phone.focusElement("main form button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("reported", ".notice.good", c.done)
+			phone.checkPage("reported", ".notice.good", tc.done)
 			phone.focusElement("main a[href$='/listings']")
 			phone.pressKeys(kb.Enter)
 			phone.checkPage("listings-that-end-soon", "main form")

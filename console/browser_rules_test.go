@@ -13,29 +13,29 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// axe is axe-core, which .ci/languages installs.
-const axe = "testdata/axe/node_modules/axe-core/axe.min.js"
+// axePath is the path of the accessibility checker axe-core, which .ci/languages installs.
+const axePath = "testdata/axe/node_modules/axe-core/axe.min.js"
 
-// runAxe runs axe-core on the page, with the named rules, or with all rules if none is named. Tests
-// load axe-core through the debugging protocol of the browser, because the Content-Security-Policy
-// of the page allows no other script.
-const runAxe = `(async rules => {
+// runAxeScript is a script that runs the named axe-core rules, or all rules if none is given. Tests
+// inject axe-core through the DevTools protocol, because the page's Content-Security-Policy blocks
+// other scripts.
+const runAxeScript = `(async rules => {
 	const found = await axe.run({resultTypes: ["violations"], preload: false, ...(rules.length && {runOnly: rules})});
 	return found.violations.flatMap(v => v.nodes.map(n => v.id + ": " + n.target.join(" ") + ": " + n.failureSummary));
 })`
 
-// findTooWide finds elements that are wider than the page. Content that scrolls in a region of its
-// own can be wider, if the region itself fits.
-const findTooWide = `(() => {
+// findTooWideScript is a script that finds elements wider than the page. It ignores the content of
+// scrollable regions.
+const findTooWideScript = `(() => {
 	const width = document.documentElement.clientWidth;
 	const found = [...document.querySelectorAll("body *")].filter(e => e.checkVisibility() && !e.parentElement.closest(".wide, textarea, select") && e.getBoundingClientRect().right > width + 1);
 	if (document.documentElement.scrollWidth > width && !found.length) found.push(document.documentElement);
 	return found.map(e => e.outerHTML.slice(0, 200));
 })()`
 
-// watchFocus records which elements get the focus, and whether a person can see it. It returns the
-// number of elements that the Tab key has to reach.
-const watchFocus = `(() => {
+// watchFocusScript is a script that records which elements receive focus and whether the focus is
+// visible. It returns the number of focusable elements.
+const watchFocusScript = `(() => {
 	const clickable = "a[href], button, input:not([type=hidden]), select, textarea, summary, [tabindex]";
 	window.reached = new Map();
 	document.querySelectorAll("details").forEach(d => d.open = true);
@@ -48,48 +48,48 @@ const watchFocus = `(() => {
 	return document.querySelectorAll(clickable).length;
 })()`
 
-// checkAccessible checks that the open page fits a phone, and that people with poor sight or
-// without a mouse can use it. It uses the named rules of axe-core, or all if none is named.
+// checkAccessible verifies that the current page fits a phone and passes the named axe-core rules,
+// or all rules if none is given.
 func (phone *phoneBrowser) checkAccessible(name string, rules ...string) {
 	phone.t.Helper()
 	phone.run(chromedp.Evaluate[chromedp.Void]("window.folded = [...document.querySelectorAll('details:not([open])')]; folded.forEach(d => d.open = true)"))
 	defer phone.run(chromedp.Evaluate[chromedp.Void]("folded.forEach(d => d.open = false)"))
-	for _, formErr := range runAction(phone, chromedp.Evaluate[[]string](findTooWide)) {
-		phone.t.Errorf("%s: is wider than the phone: %s", name, formErr)
+	for _, violation := range runAction(phone, chromedp.Evaluate[[]string](findTooWideScript)) {
+		phone.t.Errorf("%s: is wider than the phone: %s", name, violation)
 	}
-	script, err := os.ReadFile(axe)
+	script, err := os.ReadFile(axePath)
 	if err != nil {
 		phone.t.Fatalf("axe-core is missing, .ci/languages installs it: %v", err)
 	}
 	phone.run(chromedp.Evaluate[chromedp.Void](string(script) + ";0"))
-	list, err := json.Marshal(append([]string{}, rules...))
+	rulesJSON, err := json.Marshal(append([]string{}, rules...))
 	if err != nil {
 		phone.t.Fatal(err)
 	}
-	for _, formErr := range runAction(phone, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxe, list), chromedp.EvalAwaitPromise)) {
-		phone.t.Errorf("%s: %s", name, formErr)
+	for _, violation := range runAction(phone, chromedp.Evaluate[[]string](fmt.Sprintf("%s(%s)", runAxeScript, rulesJSON), chromedp.EvalAwaitPromise)) {
+		phone.t.Errorf("%s: %s", name, violation)
 	}
 }
 
-// pressTab presses the Tab key several times, without waiting for the browser after each press.
+// pressTab presses Tab repeatedly without waiting for the browser in between.
 func (phone *phoneBrowser) pressTab(times int) {
 	phone.t.Helper()
-	var keys errgroup.Group
+	var group errgroup.Group
 	for range times {
-		keys.Go(func() error {
+		group.Go(func() error {
 			_, err := chromedp.Call(phone.ctx, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: input.DispatchKeyEventTypeRawKeyDown, Key: "Tab", Code: "Tab", WindowsVirtualKeyCode: 9})
 			return err
 		})
 	}
-	if err := keys.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		phone.t.Fatal(err)
 	}
 }
 
-// checkReachable presses the Tab key until everything that can be clicked has had the focus.
+// checkReachable verifies that the Tab key reaches every clickable element.
 func (phone *phoneBrowser) checkReachable(name string) {
 	phone.t.Helper()
-	presses := runAction(phone, chromedp.Evaluate[int](watchFocus))
+	presses := runAction(phone, chromedp.Evaluate[int](watchFocusScript))
 	var unreached []string
 	for range 5 { // a date field takes several presses
 		phone.pressTab(presses + 2)

@@ -9,33 +9,33 @@ import (
 	"testing"
 )
 
-// element is an element of a chart.
-type element struct {
+// svgElement is a parsed SVG element.
+type svgElement struct {
 	name, text string
 	attributes map[string]string
 }
 
-// parseElements parses the elements of a chart.
-func parseElements(t *testing.T, svg string) (list []*element) {
+// parseElements returns the elements of an SVG document in document order.
+func parseElements(t *testing.T, svg string) (elements []*svgElement) {
 	t.Helper()
 	decoder := xml.NewDecoder(strings.NewReader(svg))
 	for {
 		token, err := decoder.Token()
 		if errors.Is(err, io.EOF) {
-			return list
+			return elements
 		}
 		if err != nil {
 			t.Fatalf("%v in %s", err, svg)
 		}
 		switch token := token.(type) {
 		case xml.StartElement:
-			newElement := &element{name: token.Name.Local, attributes: map[string]string{}}
+			newElement := &svgElement{name: token.Name.Local, attributes: map[string]string{}}
 			for _, a := range token.Attr {
 				newElement.attributes[a.Name.Local] = a.Value
 			}
-			list = append(list, newElement)
+			elements = append(elements, newElement)
 		case xml.CharData:
-			list[len(list)-1].text += string(token)
+			elements[len(elements)-1].text += string(token)
 		}
 	}
 }
@@ -55,14 +55,14 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 		c.Columns = append(c.Columns, column{Title: "hour", Parts: []part{{"verify", 10}, {"limit", 0}, {"stop", 2}}})
 	}
 	c.Columns = append(c.Columns, column{Title: "08:00 · <b>", Below: "08:00", Mark: "74 refused", Parts: []part{{"verify", 11}, {"limit", 1}, {"stop", 74}}})
-	list := parseElements(t, string(c.SVG()))
-	if svg := list[0]; svg.attributes["role"] != "img" || svg.attributes["aria-label"] != c.Label || svg.attributes["viewBox"] != "" {
-		t.Errorf("the chart has %v", svg.attributes)
+	elements := parseElements(t, string(c.SVG()))
+	if svg := elements[0]; svg.attributes["role"] != "img" || svg.attributes["aria-label"] != c.Label || svg.attributes["viewBox"] != "" {
+		t.Errorf("unexpected svg attributes %v", svg.attributes)
 	}
 	titles, parts, texts := 0, 0, ""
-	for _, e := range list {
+	for _, e := range elements {
 		if e.attributes["style"] != "" {
-			t.Errorf("%s has a style, which the pages' policy forbids", e.name)
+			t.Errorf("%s has an inline style, which the Content-Security-Policy forbids", e.name)
 		}
 		switch e.name {
 		case "title":
@@ -80,7 +80,7 @@ func TestChartHasColumnForEachHour(t *testing.T) {
 		}
 	}
 	if titles != 24 || parts != 2*23+3 || texts != "20|40|60|80|08:00|74 refused|" {
-		t.Errorf("%d titles, %d parts, and the texts %s", titles, parts, texts)
+		t.Errorf("got %d titles, %d parts, texts %q; want 24, 49, the scale and the labels", titles, parts, texts)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestChartWithoutNumbersIsEmpty(t *testing.T) {
 	for _, c := range []*chart{{Height: 32}, {Height: 32, Scale: true, Columns: make([]column, 24)}} {
 		for _, e := range parseElements(t, string(c.SVG())) {
 			if e.name == "rect" || strings.Contains(e.text, "NaN") {
-				t.Errorf("the chart has the element %s %v", e.name, e.attributes)
+				t.Errorf("empty chart has unexpected element %s %v", e.name, e.attributes)
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func TestChartWithoutNumbersIsEmpty(t *testing.T) {
 func TestChartScaleHasRoundNumbers(t *testing.T) {
 	for highest, want := range map[uint64]string{1: "1", 4: "1", 7: "2", 88: "20", 103: "50", 990: "200", 1200: "500", 6400: "2k", 12_000: "5k", 240_000: "50k", 3_000_000: "1M"} {
 		if got := shortNumber(scaleStep(highest)); got != want {
-			t.Errorf("up to %d: %s, want %s", highest, got, want)
+			t.Errorf("scale step for %d: got %s, want %s", highest, got, want)
 		}
 	}
 	if got := shortNumber(1500) + " " + shortNumber(12_500); got != "1500 12.5k" {

@@ -9,14 +9,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeComplaintData has the answers of a [fakeNode] to the pages about complaints.
+// fakeComplaintData holds a [fakeNode]'s responses for the complaint pages.
 type fakeComplaintData struct {
 	complaints      []*apiv1.Complaint
 	sealingKeys     map[string][]byte
 	waitingRequests []client.PassedRequest
-	passedRequests  []*client.ComplaintRequest // requests passed to the hub
+	passedRequests  []*client.ComplaintRequest // recorded by PassToHub
 	hubError        error
-	refusals        []string // reasons why complaints about listings are refused
+	refusals        []string // returned by ComplaintRefusals
 }
 
 func (n *fakeComplaintData) ComplaintRefusals(context.Context, ...risk.ListingID) ([]string, error) {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newSteps returns steps of a complaint, each with its day.
+// newSteps returns complaint steps. acts[i] happens on day days[i] of the Unix epoch.
 func newSteps(acts []string, days ...int64) (steps []*apiv1.ComplaintStep) {
 	for i, act := range acts {
 		steps = append(steps, &apiv1.ComplaintStep{Act: act, AtMs: days[i] * 24 * time.Hour.Milliseconds()})
@@ -16,17 +16,17 @@ func newSteps(acts []string, days ...int64) (steps []*apiv1.ComplaintStep) {
 	return steps
 }
 
-func TestDeadlineOfClosedComplaintFollowsFromItsSteps(t *testing.T) {
+func TestClosedComplaintDeadline(t *testing.T) {
 	day := 24 * time.Hour.Milliseconds()
 	holiday := []*apiv1.ClosedPeriod{{FromMs: 110 * day, ToMs: 117 * day}}
-	for _, c := range []struct {
-		name     string
-		state    string
-		steps    []*apiv1.ComplaintStep
-		closed   []*apiv1.ClosedPeriod
-		due      int64 // as a day
-		isLatest bool
-		lateText string
+	for _, tc := range []struct {
+		name           string
+		state          string
+		steps          []*apiv1.ComplaintStep
+		holidays       []*apiv1.ClosedPeriod
+		wantDueDay     int64 // day of the Unix epoch
+		wantUpperBound bool
+		wantLateText   string
 	}{
 		{"the hub decided in time", "upheld", newSteps([]string{"open", "confirm", "uphold"}, 100, 103, 116), nil, 117, false, ""},
 		{"the hub decided late", "overturned", newSteps([]string{"open", "confirm", "overturn", "share"}, 100, 103, 120, 130), nil, 117, false, "was late by 3 days"},
@@ -39,19 +39,19 @@ func TestDeadlineOfClosedComplaintFollowsFromItsSteps(t *testing.T) {
 		{"the steps do not show who had to answer", "upheld", newSteps([]string{"open", "uphold"}, 100, 110), nil, 114, true, ""},
 		{"an open complaint", "open", newSteps([]string{"open", "share"}, 100, 101), nil, 0, false, ""},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			state, err := risk.ParseComplaintState(c.state)
+		t.Run(tc.name, func(t *testing.T) {
+			state, err := risk.ParseComplaintState(tc.state)
 			if err != nil {
 				t.Fatal(err)
 			}
 			row := complaintRow{}
-			row.addLastDue(locale{}, &apiv1.Complaint{State: c.state, WaitsFor: state.WaitsFor(), Steps: c.steps}, c.closed)
-			dueText := formatTime(c.due * day)
-			if c.isLatest {
+			row.addLastDue(locale{}, &apiv1.Complaint{State: tc.state, WaitsFor: state.WaitsFor(), Steps: tc.steps}, tc.holidays)
+			dueText := formatTime(tc.wantDueDay * day)
+			if tc.wantUpperBound {
 				dueText += " at the latest"
 			}
-			if row.DueMS != c.due*day || row.Due != dueText || row.Left != c.lateText || row.Late != (c.lateText != "") {
-				t.Errorf("it was due on day %d (%s), %q, late: %t", row.DueMS/day, row.Due, row.Left, row.Late)
+			if row.DueMS != tc.wantDueDay*day || row.Due != dueText || row.Left != tc.wantLateText || row.Late != (tc.wantLateText != "") {
+				t.Errorf("unexpected row: due day %d (%s), Left %q, Late %t", row.DueMS/day, row.Due, row.Left, row.Late)
 			}
 		})
 	}

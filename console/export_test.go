@@ -6,22 +6,20 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// AuditLedger and RestoredNetwork are the interfaces through which the auditor's pages read the
-// ledger.
+// Aliases that let external tests fake the ledger.
 type (
 	AuditLedger     = auditLedger
 	RestoredNetwork = restoredNetwork
 )
 
-// UseAuditLedger makes the consoles of a test read this ledger, and not the ledger of their
-// profile.
+// UseAuditLedger makes all consoles read the given ledger until the test ends.
 func UseAuditLedger(t *testing.T, ledger AuditLedger) {
-	openBefore := openAuditLedger
+	original := openAuditLedger
 	openAuditLedger = func(*client.Profile) (auditLedger, error) { return ledger, nil }
-	t.Cleanup(func() { openAuditLedger = openBefore })
+	t.Cleanup(func() { openAuditLedger = original })
 }
 
-// ExplainedAlarms returns the words that identify each kind of alarm.
+// ExplainedAlarms returns the match texts of all alarms that have a Chinese explanation.
 func ExplainedAlarms() (words []string) {
 	for _, kind := range alarmsInChinese {
 		words = append(words, kind.words)

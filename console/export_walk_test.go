@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// MenuPatterns returns the patterns of the pages to which the role's menu leads. Pages that belong
-// to no menu count for every role.
+// MenuPatterns returns the route patterns of the pages under the role's menu, plus those outside
+// any menu.
 func (c *Console) MenuPatterns() (patterns []string) {
-	for _, desk := range c.pageGroups() {
-		for pattern := range desk {
+	for _, group := range c.pageGroups() {
+		for pattern := range group {
 			path, isPage := strings.CutPrefix(pattern, "GET /")
 			_, tab := c.findMenuEntry(path)
 			isInNoMenu := !slices.ContainsFunc(sections, func(s section) bool { return s.Path == firstSegment(path) })
@@ -23,14 +23,14 @@ func (c *Console) MenuPatterns() (patterns []string) {
 	return patterns
 }
 
-// StartEndedTask starts a task that is over at once with this result, and returns its number.
+// StartEndedTask adds an already finished task with the given result and returns its number.
 func (c *Console) StartEndedTask(result any) (number int) {
 	number = c.tasks.start(func(context.Context, *task) (any, error) { return result, nil })
 	<-c.tasks.get(number).done
 	return number
 }
 
-// StartEndlessTask starts a task that runs until the console ends, and returns its number.
+// StartEndlessTask starts a task that runs until the console shuts down, and returns its number.
 func (c *Console) StartEndlessTask() (number int) {
 	return c.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		t.setProgress(progress{Done: 2, Total: 3})

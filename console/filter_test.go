@@ -13,7 +13,7 @@ func FuzzParseSubject(f *testing.F) {
 		}
 		parsedAgain, err := parseSubject(encodeSubject(s))
 		if err != nil || encodeSubject(parsedAgain) != encodeSubject(s) {
-			t.Errorf("%q: %v (%v)", text, parsedAgain, err)
+			t.Errorf("round trip of %q: got %v, %v", text, parsedAgain, err)
 		}
 	})
 }

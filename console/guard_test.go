@@ -10,99 +10,99 @@ import (
 	"github.com/risknet/risknet/console"
 )
 
-// requestStatus sends a request and returns the HTTP status. The function change can change the
-// request before it is sent.
-func (p *webClient) requestStatus(browser *http.Client, method, address string, change func(*http.Request)) int {
-	p.t.Helper()
-	request, err := http.NewRequestWithContext(p.t.Context(), method, address, nil)
+// requestStatus sends a request and returns the HTTP status. If modify is not nil, it is applied to
+// the request first.
+func (web *webClient) requestStatus(browser *http.Client, method, target string, modify func(*http.Request)) int {
+	web.t.Helper()
+	request, err := http.NewRequestWithContext(web.t.Context(), method, target, nil)
 	if err != nil {
-		p.t.Fatal(err)
+		web.t.Fatal(err)
 	}
-	if change != nil {
-		change(request)
+	if modify != nil {
+		modify(request)
 	}
 	response, err := browser.Do(request)
 	if err != nil {
-		p.t.Fatal(err)
+		web.t.Fatal(err)
 	}
 	response.Body.Close()
 	return response.StatusCode
 }
 
 func TestConsoleLinkWorksOnce(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "")
-	if got := p.requestStatus(&http.Client{}, http.MethodGet, p.link, nil); got != http.StatusForbidden {
-		t.Errorf("a second browser gets the status %d", got)
+	web := openConsole(t, &fakeNode{}, "")
+	if got := web.requestStatus(&http.Client{}, http.MethodGet, web.link, nil); got != http.StatusForbidden {
+		t.Errorf("second browser: got status %d, want 403", got)
 	}
 }
 
-// Browsers send a cookie to each server on an address, whatever its port.
+// Browsers send a cookie to every port of a host.
 func TestCookiesSentToAnotherPortDoNotOpenConsole(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "")
+	web := openConsole(t, &fakeNode{}, "")
 	var cookies []*http.Cookie
 	otherServer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		cookies = append(cookies, r.Cookies()...)
 		http.SetCookie(w, &http.Cookie{Name: "other", Value: "1", Path: "/"})
 	}))
 	defer otherServer.Close()
-	if mine, theirs, _ := strings.Cut(p.root, "127.0.0.1:"); mine != "http://" || !strings.HasPrefix(otherServer.URL, "http://127.0.0.1:") || theirs == "" {
-		t.Fatalf("%s and %s do not have the same address", p.root, otherServer.URL)
+	if scheme, rest, _ := strings.Cut(web.root, "127.0.0.1:"); scheme != "http://" || !strings.HasPrefix(otherServer.URL, "http://127.0.0.1:") || rest == "" {
+		t.Fatalf("%s and %s are not on the same host", web.root, otherServer.URL)
 	}
 	for _, page := range []string{"/", "/ask", "/open/x"} {
-		p.requestStatus(p.http, http.MethodGet, otherServer.URL+page, nil)
+		web.requestStatus(web.client, http.MethodGet, otherServer.URL+page, nil)
 	}
 	if len(cookies) == 0 {
-		t.Fatal("the browser has sent no cookies to the other server, so this test shows nothing")
+		t.Fatal("test setup: the other server received no cookies")
 	}
-	console, _ := url.Parse(p.root)
-	for _, page := range []string{"/", "/ask", console.Path, console.Path + "ask"} {
-		got := p.requestStatus(&http.Client{}, http.MethodGet, "http://"+console.Host+page, func(r *http.Request) {
+	consoleURL, _ := url.Parse(web.root)
+	for _, page := range []string{"/", "/ask", consoleURL.Path, consoleURL.Path + "ask"} {
+		got := web.requestStatus(&http.Client{}, http.MethodGet, "http://"+consoleURL.Host+page, func(r *http.Request) {
 			for _, c := range cookies {
 				r.AddCookie(c)
 			}
 		})
 		if got != http.StatusForbidden {
-			t.Errorf("%s: %d", page, got)
+			t.Errorf("%s: got status %d, want 403", page, got)
 		}
 	}
 }
 
 func TestRequestsOfOtherSitesAreRefused(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "")
-	for _, c := range []struct {
+	web := openConsole(t, &fakeNode{}, "")
+	for _, tc := range []struct {
 		name, method, header, value string
 		want                        int
 	}{
-		{"the person", "GET", "Sec-Fetch-Site", "none", 200},
+		{"URL typed by the user", "GET", "Sec-Fetch-Site", "none", 200},
 		{"a page of the console", "GET", "Sec-Fetch-Site", "same-origin", 200},
 		{"another port of this machine", "GET", "Sec-Fetch-Site", "same-site", 403},
 		{"a form on another site", "POST", "Sec-Fetch-Site", "cross-site", 403},
 		{"a form with another origin", "POST", "Origin", "http://127.0.0.1:1", 403},
 		{"a form that hides its origin", "POST", "Origin", "null", 403},
-		{"a name that leads to this machine", "GET", "Host", "rebound.example", 403},
+		{"DNS rebinding", "GET", "Host", "rebound.example", 403},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			got := p.requestStatus(p.http, c.method, p.root+"ask", func(r *http.Request) {
-				r.Header.Set(c.header, c.value)
-				if c.header == "Host" {
-					r.Host = c.value
+		t.Run(tc.name, func(t *testing.T) {
+			got := web.requestStatus(web.client, tc.method, web.root+"ask", func(r *http.Request) {
+				r.Header.Set(tc.header, tc.value)
+				if tc.header == "Host" {
+					r.Host = tc.value
 				}
 			})
-			if got != c.want {
-				t.Errorf("%d, want %d", got, c.want)
+			if got != tc.want {
+				t.Errorf("got status %d, want %d", got, tc.want)
 			}
 		})
 	}
 }
 
 func TestPagesHaveStrictHeaders(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "")
-	response, err := p.http.Get(p.root + "ask")
-	p.readBody(200, response, err)
+	web := openConsole(t, &fakeNode{}, "")
+	response, err := web.client.Get(web.root + "ask")
+	web.readBody(200, response, err)
 	for header, want := range map[string]string{"Cache-Control": "no-store", "X-Frame-Options": "DENY", "Referrer-Policy": "same-origin",
 		"Content-Security-Policy": "default-src 'none'; style-src 'self'; img-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"} {
 		if got := response.Header.Get(header); got != want {
-			t.Errorf("%s: %q", header, got)
+			t.Errorf("unexpected header %s: %q", header, got)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func TestParsePageAcceptsOnlyPagesOfConsole(t *testing.T) {
 			got = "error"
 		}
 		if got != want {
-			t.Errorf("%q: %q (%v), want %q", text, got, err, want)
+			t.Errorf("ParsePage(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
 }

@@ -7,17 +7,17 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestHitsHaveEachRuleOnceUnlessItRanBothWays(t *testing.T) {
+func TestHitsShowOneRowPerRuleAndMode(t *testing.T) {
 	few := &apiv1.Tally{All: &apiv1.Count{Few: 2}}
-	many := func(n uint64) *apiv1.Tally { return &apiv1.Tally{All: &apiv1.Count{Payments: n}} }
-	n, _ := hostileHub(t)
-	n.hits = &apiv1.HitsResult{Reach: &apiv1.Reach{Institutions: 1, Missing: []*apiv1.Missing{{Name: "bank", Why: "cannot be reached"}}}, Rules: []*apiv1.RuleHits{
+	exactly := func(n uint64) *apiv1.Tally { return &apiv1.Tally{All: &apiv1.Count{Payments: n}} }
+	node, _ := hostileHub(t)
+	node.hits = &apiv1.HitsResult{Reach: &apiv1.Reach{Institutions: 1, Missing: []*apiv1.Missing{{Name: "bank", Why: "cannot be reached"}}}, Rules: []*apiv1.RuleHits{
 		{Rule: "rare", Mode: "on", Live: few, Shadow: few},
 		{Rule: "tried", Mode: "shadow", Live: few, Shadow: few},
-		{Rule: "promoted", Mode: "on", Live: many(40), Shadow: many(30)},
-		{Rule: "frequent", Mode: "on", Live: many(900), Shadow: few},
+		{Rule: "promoted", Mode: "on", Live: exactly(40), Shadow: exactly(30)},
+		{Rule: "frequent", Mode: "on", Live: exactly(900), Shadow: few},
 	}}
-	page := openConsole(t, n, "").send(200, "rules/hits")
+	page := openConsole(t, node, "").post(200, "rules/hits")
 	wantInOrder(t, page, "hundreds of payments to one merchant", "missing: bank", "Ask the members again",
 		"<td>frequent<", "in force", "<td>promoted<", "in force", "<td>promoted<", "in shadow", "<td>rare<", "in force", "<td>tried<", "in shadow")
 	if rows := strings.Count(page, "<tr><td>"); rows != 5 {

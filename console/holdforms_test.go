@@ -47,7 +47,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 	newAnswer := func(what, reason string) *apiv1.PartnerMessage {
 		return &apiv1.PartnerMessage{What: what, Reason: reason}
 	}
-	for _, c := range []struct {
+	for _, tc := range []struct {
 		name  string
 		steps []partner.Message
 		now   int64
@@ -59,15 +59,15 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 		{"extension refused", holdMessages(ask(), allow(), heldMessage(), extendMessage(), newAnswer(partner.Refused, "")), 0},
 		{"released", holdMessages(ask(), allow(), heldMessage(), newAnswer(partner.Released, "cleared")), 0}, {"returned", holdMessages(ask(), allow(), heldMessage(), newAnswer(partner.Returned, "")), 0},
 	} {
-		now := max(c.now, 60_000)
+		now := max(tc.now, 60_000)
 		for _, institution := range []string{"acquirer", "wallet"} {
-			t.Run(c.name+" at the "+institution, func(t *testing.T) {
+			t.Run(tc.name+" at the "+institution, func(t *testing.T) {
 				var offered, allowed []string
-				for _, f := range (locale{}).holdForms(partner.HoldOf(c.steps, now).SeenBy(institution), now, url.Values{}) {
+				for _, f := range (locale{}).holdForms(partner.HoldOf(tc.steps, now).SeenBy(institution), now, url.Values{}) {
 					offered = append(offered, f.Act)
 				}
 				for _, message := range []*apiv1.PartnerMessage{allow(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
-					h := partner.HoldOf(c.steps, now)
+					h := partner.HoldOf(tc.steps, now)
 					message.From, message.To, message.AtMs = institution, map[string]string{"acquirer": "wallet", "wallet": "acquirer"}[institution], now
 					if message.What == partner.Extend {
 						message.UntilMs = 200 * hour
@@ -81,7 +81,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				// change the person who has allowed a hold. The page has no forms for that, because
 				// nobody needs them.
 				isRepeated := func(what string) bool {
-					h := partner.HoldOf(c.steps, now)
+					h := partner.HoldOf(tc.steps, now)
 					if what == partner.Held && h.Withdrawn || h.State == partner.Refused && h.SeenBy("acquirer").ToDo == "" && (what == partner.Refused || what == partner.Withdraw) {
 						return true
 					}

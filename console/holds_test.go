@@ -18,58 +18,58 @@ const holdID, warningID = "0123456789abcdef0123456789abcdef", "fedcba9876543210f
 
 // acquirerNode returns the node of an acquirer. A wallet has sent it a hold request and a warning.
 func acquirerNode() *fakeNode {
-	n := &fakeNode{}
-	n.profile.Institution = "acquirer"
+	node := &fakeNode{}
+	node.profile.Institution = "acquirer"
 	now := time.Now().UnixMilli()
-	n.partners = []*apiv1.Partner{{Institution: "wallet", Received: &apiv1.PartnerRecord{Holds: 7, Right: 5}, Sent: &apiv1.PartnerRecord{},
+	node.partners = []*apiv1.Partner{{Institution: "wallet", Received: &apiv1.PartnerRecord{Holds: 7, Right: 5}, Sent: &apiv1.PartnerRecord{},
 		Acceptances: []*apiv1.Acceptance{{Currency: "CNY", Amount: 50_000, Hours: 24, By: "li", AtMs: now}}}}
-	n.holds = []*apiv1.Hold{
+	node.holds = []*apiv1.Hold{
 		{Id: "a1", Cursor: 1, Partner: "bank", State: "held", Order: "A-1", Amount: 100, Held: 100, Currency: "JPY", Code: 12, HeldUntilMs: now + 1e8, Waits: "node n3 of bank does not answer"},
 		{Id: holdID, Cursor: 2, Partner: "wallet", Received: true, State: "asked", Order: "A-2", Amount: 125_000, Currency: "CNY", Code: 12, Words: "the payer was deceived", Hours: 24, AskedAtMs: now, AnswerByMs: now + 7e6, ToDo: "look_up", Delivered: true},
 		{Id: "a3", Cursor: 3, Partner: "wallet", Received: true, State: "refused", Reason: "no_balance", Order: "A-3", Amount: 5, Currency: "CNY", Code: 12, EndedAtMs: now}}
-	n.warnings = []*apiv1.OrderWarning{{Id: warningID, Cursor: 1, Partner: "wallet", Received: true, State: "delivered", Orders: []string{"B-1", "B-2"}, Code: 12, Words: "ten alike", SentAtMs: now}}
-	return n
+	node.warnings = []*apiv1.OrderWarning{{Id: warningID, Cursor: 1, Partner: "wallet", Received: true, State: "delivered", Orders: []string{"B-1", "B-2"}, Code: 12, Words: "ten alike", SentAtMs: now}}
+	return node
 }
 
 func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
-	n := acquirerNode()
-	p := openConsole(t, n, "holds")
-	page := p.read(200, "holds")
+	node := acquirerNode()
+	web := openConsole(t, node, "holds")
+	page := web.get(200, "holds")
 	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether the money is held", "The partner does not have this yet", "the merchant has no balance")
 	if first, second := strings.Index(page, "A-2"), strings.Index(page, "A-3"); first > second || second > strings.Index(page, "A-1") {
 		t.Error("holds that wait for a decision do not come first, or the others are not sorted by their last change")
 	}
-	if len(n.holdFilter.States) != 3 {
-		t.Errorf("without a filter, the node was asked for the states %v", n.holdFilter.States)
+	if len(node.holdFilter.States) != 3 {
+		t.Errorf("without a filter, the node was asked for the states %v", node.holdFilter.States)
 	}
-	p.read(200, "holds?state=refused&partner=wallet&direction=received&order=A-3")
-	if want := (&apiv1.ListHoldsRequest{States: []string{"refused"}, Partner: "wallet", Direction: "received", Order: "A-3", NewestFirst: true}); !proto.Equal(n.holdFilter, want) {
-		t.Errorf("the node was asked for %v", n.holdFilter)
+	web.get(200, "holds?state=refused&partner=wallet&direction=received&order=A-3")
+	if want := (&apiv1.ListHoldsRequest{States: []string{"refused"}, Partner: "wallet", Direction: "received", Order: "A-3", NewestFirst: true}); !proto.Equal(node.holdFilter, want) {
+		t.Errorf("the node was asked for %v", node.holdFilter)
 	}
-	wantTexts(t, p.read(200, "holds.csv"), "1250.00", "node n3 of bank does not answer")
-	if table := p.read(200, "holds.csv?kind=ours"); !strings.Contains(table, "A-2") || strings.Contains(table, "A-1") {
+	wantTexts(t, web.get(200, "holds.csv"), "1250.00", "node n3 of bank does not answer")
+	if table := web.get(200, "holds.csv?kind=ours"); !strings.Contains(table, "A-2") || strings.Contains(table, "A-1") {
 		t.Errorf("the sheet has other holds than the page: %s", table)
 	}
 	for _, page := range []string{"holds?kind=none", "holds.csv?kind=none"} {
-		wantTexts(t, p.read(400, page), "kind: must be")
+		wantTexts(t, web.get(400, page), "kind: must be")
 	}
-	wantTexts(t, p.read(200, "holds?lang=zh-CN"), "止付请求", "请决定是否止付")
-	wantTexts(t, p.read(200, "holds/a1"), "bank 的节点 n3 没有应答")
+	wantTexts(t, web.get(200, "holds?lang=zh-CN"), "止付请求", "请决定是否止付")
+	wantTexts(t, web.get(200, "holds/a1"), "bank 的节点 n3 没有应答")
 }
 
 func TestAcquirerAnswersHold(t *testing.T) {
-	n := acquirerNode()
-	p, holdPage := openConsole(t, n, ""), "holds/"+holdID
-	page := p.read(200, holdPage)
+	node := acquirerNode()
+	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
+	page := web.get(200, holdPage)
 	wantTexts(t, page, "the payer was deceived", "1,250.00 CNY", "proved right: 5", "Allow it", "Refuse")
 	if strings.Contains(page, "It is held") || strings.Contains(page, "It is released") {
 		t.Error("the page offers answers that are not possible yet")
 	}
-	wantTexts(t, p.send(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is missing", `value="sorry"`)
-	p.send(200, holdPage, "act", "allow")
-	n.holds[1].AllowedBy, n.holds[1].ToDo = "li", "hold"
-	wantTexts(t, p.read(200, holdPage), "It is held", `value="1,250.00"`)
-	for _, c := range []struct {
+	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is missing", `value="sorry"`)
+	web.post(200, holdPage, "act", "allow")
+	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
+	wantTexts(t, web.get(200, holdPage), "It is held", `value="1,250.00"`)
+	for _, tc := range []struct {
 		name, formErr string
 		fields        []string
 	}{
@@ -79,148 +79,148 @@ func TestAcquirerAnswersHold(t *testing.T) {
 		{"more than the amount of the order", "at most 3.00 CNY", []string{"held-amount", "2000", "held-whole", "3", "held-payer", "theirs"}},
 		{"a comma in place of the decimal point", "“Amount held”: &#34;12,50&#34; is not an amount", []string{"held-amount", "12,50", "held-whole", "2000", "held-payer", "theirs"}},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			wantTexts(t, p.send(400, holdPage, append(c.fields, "act", "held")...), c.formErr, `value="2000"`)
+		t.Run(tc.name, func(t *testing.T) {
+			wantTexts(t, web.post(400, holdPage, append(tc.fields, "act", "held")...), tc.formErr, `value="2000"`)
 		})
 	}
-	p.send(200, holdPage, "act", "held", "held-amount", "1,000.50", "held-whole", "2000", "held-payer", "theirs")
+	web.post(200, holdPage, "act", "held", "held-amount", "1,000.50", "held-whole", "2000", "held-payer", "theirs")
 	want := []proto.Message{&apiv1.AnswerHoldRequest{Id: holdID, Answer: "allow"}, &apiv1.AnswerHoldRequest{Id: holdID, Answer: "held", Amount: 100_050, OrderAmount: 200_000, PaidBy: "wallet"}}
-	if len(n.requests) != 2 || !proto.Equal(n.requests[0], want[0]) || !proto.Equal(n.requests[1], want[1]) {
-		t.Errorf("the node was told %v", n.requests)
+	if len(node.requests) != 2 || !proto.Equal(node.requests[0], want[0]) || !proto.Equal(node.requests[1], want[1]) {
+		t.Errorf("the node was told %v", node.requests)
 	}
-	p.read(404, "holds/none")
+	web.get(404, "holds/none")
 }
 
 func TestHoldRequestNamesColleagueAndEffects(t *testing.T) {
-	n := acquirerNode()
-	p, holdPage := openConsole(t, n, ""), "holds/"+holdID
-	wantTexts(t, p.read(200, holdPage), "holds up to 1,250.00 CNY of order A-2 at once, for 24 hours at most")
-	n.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
-	wantTexts(t, p.read(200, holdPage), "Li Wei has it")
-	if strings.Contains(p.read(200, "holds/a3"), "Li Wei") {
+	node := acquirerNode()
+	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
+	wantTexts(t, web.get(200, holdPage), "holds up to 1,250.00 CNY of order A-2 at once, for 24 hours at most")
+	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
+	wantTexts(t, web.get(200, holdPage), "Li Wei has it")
+	if strings.Contains(web.get(200, "holds/a3"), "Li Wei") {
 		t.Error("a request that has ended still names a colleague")
 	}
-	wantTexts(t, p.read(200, holdPage+"?lang=zh-CN"), "Li Wei ", "最长 24 小时")
+	wantTexts(t, web.get(200, holdPage+"?lang=zh-CN"), "Li Wei ", "最长 24 小时")
 }
 
 func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
-	n := acquirerNode()
-	p := openConsole(t, n, "")
+	node := acquirerNode()
+	web := openConsole(t, node, "")
 	fields := []string{"partner", "wallet", "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12", "note", "a scam", "hours", "24"}
-	page := p.send(200, "holds/ask", fields...)
+	page := web.post(200, "holds/ask", fields...)
 	wantTexts(t, page, "wallet is asked to hold 12.50 CNY of order W-9", "24 hours at most", "a scam", "Send the request")
-	if len(n.requests) != 0 {
+	if len(node.requests) != 0 {
 		t.Fatal("the request was sent before it was confirmed")
 	}
-	wantTexts(t, p.send(200, "holds/ask", append(fields, "do", "change")...), `value="W-9"`, "Continue")
-	p.send(200, "holds/ask", append(fields, "do", "send")...)
-	if want := (&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 1250, Currency: "CNY", Code: 12, Words: "a scam", Hours: 24}); len(n.requests) != 1 || !proto.Equal(n.requests[0], want) {
-		t.Errorf("the node was asked %v", n.requests)
+	wantTexts(t, web.post(200, "holds/ask", append(fields, "do", "change")...), `value="W-9"`, "Continue")
+	web.post(200, "holds/ask", append(fields, "do", "send")...)
+	if want := (&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 1250, Currency: "CNY", Code: 12, Words: "a scam", Hours: 24}); len(node.requests) != 1 || !proto.Equal(node.requests[0], want) {
+		t.Errorf("the node was asked %v", node.requests)
 	}
-	wantTexts(t, p.send(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
-	wantTexts(t, p.send(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours, 72 at most”: 73 must be from 1 to 72")
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
+	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours, 72 at most”: 73 must be from 1 to 72")
 
-	wantTexts(t, p.send(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“The last day that it names” is missing or has passed", `value="No. 7"`)
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“The last day that it names” is missing or has passed", `value="No. 7"`)
 
-	n.requestError = &client.CallError{Status: status.New(codes.AlreadyExists, "order: your institution has asked wallet to hold 12.50 CNY of it, and waits for the answer (a1); withdraw that first, to ask otherwise")}
-	p.read(200, "holds?lang=zh-CN")
-	wantTexts(t, p.send(400, "holds/ask", append(fields, "do", "send")...), "本机构已请求 wallet 就该订单止付 12.50 CNY，正在等待答复（a1）", `value="W-9"`)
+	node.requestError = &client.CallError{Status: status.New(codes.AlreadyExists, "order: your institution has asked wallet to hold 12.50 CNY of it, and waits for the answer (a1); withdraw that first, to ask otherwise")}
+	web.get(200, "holds?lang=zh-CN")
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "do", "send")...), "本机构已请求 wallet 就该订单止付 12.50 CNY，正在等待答复（a1）", `value="W-9"`)
 }
 
 func TestMerchantNoticeIsPrintedInTwoLanguages(t *testing.T) {
-	n := acquirerNode()
-	n.notice = "Title\n\nText in "
-	p := openConsole(t, n, "")
-	wantTexts(t, p.read(200, "holds/"+holdID+"/notice?contact=95188"), "<h2>Title</h2>", "Text in en 95188", "in=zh-CN")
-	wantTexts(t, p.read(200, "holds/"+holdID+"/notice?in=zh-CN"), "Text in zh", `lang="zh-CN"`)
+	node := acquirerNode()
+	node.notice = "Title\n\nText in "
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "holds/"+holdID+"/notice?contact=95188"), "<h2>Title</h2>", "Text in en 95188", "in=zh-CN")
+	wantTexts(t, web.get(200, "holds/"+holdID+"/notice?in=zh-CN"), "Text in zh", `lang="zh-CN"`)
 }
 
 func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
-	n := acquirerNode()
-	p, warningPage := openConsole(t, n, "warnings"), "warnings/"+warningID
-	wantTexts(t, p.read(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
-	wantTexts(t, p.read(200, warningPage), "ten alike", "Tell the partner that we look at it")
-	if len(n.requests) != 0 {
+	node := acquirerNode()
+	web, warningPage := openConsole(t, node, "warnings"), "warnings/"+warningID
+	wantTexts(t, web.get(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
+	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner that we look at it")
+	if len(node.requests) != 0 {
 		t.Error("the partner got an answer although the warning was only read")
 	}
-	p.send(200, warningPage, "act", "seen")
-	wantTexts(t, p.send(400, warningPage, "words", "we look"), "“What was done” is missing", `value="we look"`)
-	p.send(200, warningPage, "result", "3", "words", "closed")
-	p.send(200, warningPage, "result", "not_confirmed")
+	web.post(200, warningPage, "act", "seen")
+	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done” is missing", `value="we look"`)
+	web.post(200, warningPage, "result", "3", "words", "closed")
+	web.post(200, warningPage, "result", "not_confirmed")
 	for i, want := range []*apiv1.AnswerWarningRequest{{Id: warningID, Answer: "seen"}, {Id: warningID, Answer: "done", Result: 3, Words: "closed"}, {Id: warningID, Answer: "not_confirmed"}} {
-		if !proto.Equal(n.requests[i], want) {
-			t.Errorf("the node was told %v, want %v", n.requests[i], want)
+		if !proto.Equal(node.requests[i], want) {
+			t.Errorf("the node was told %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, p.send(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one a line, 10 at most” is missing")
-	p.send(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
-	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(n.requests[3], want) {
-		t.Errorf("the node was told %v", n.requests[3])
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one a line, 10 at most” is missing")
+	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
+	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
+		t.Errorf("the node was told %v", node.requests[3])
 	}
 }
 
 func TestSmallHoldsCanBeApprovedAutomatically(t *testing.T) {
-	n := acquirerNode()
-	p := openConsole(t, n, "")
-	wantTexts(t, p.read(200, "holds/partners"), "500.00 CNY", "Requests from partners", "End automatic approval")
-	wantTexts(t, p.send(400, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", ""), "amount: is missing")
-	p.send(200, "holds/partners", "partner", "wallet", "currency", "RMB", "amount", "1,000", "hours", "24")
-	p.send(200, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", "0")
-	if want := (&apiv1.SetAcceptanceRequest{Partner: "wallet", Currency: "CNY", Amount: 100_000, Hours: 24}); !proto.Equal(n.requests[0], want) || n.requests[1].(*apiv1.SetAcceptanceRequest).Amount != 0 {
-		t.Errorf("the node was told %v", n.requests)
+	node := acquirerNode()
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "holds/partners"), "500.00 CNY", "Requests from partners", "End automatic approval")
+	wantTexts(t, web.post(400, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", ""), "amount: is missing")
+	web.post(200, "holds/partners", "partner", "wallet", "currency", "RMB", "amount", "1,000", "hours", "24")
+	web.post(200, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", "0")
+	if want := (&apiv1.SetAcceptanceRequest{Partner: "wallet", Currency: "CNY", Amount: 100_000, Hours: 24}); !proto.Equal(node.requests[0], want) || node.requests[1].(*apiv1.SetAcceptanceRequest).Amount != 0 {
+		t.Errorf("the node was told %v", node.requests)
 	}
-	wantTexts(t, p.read(200, "holds/partners.csv"), "wallet,Requests from partners,7,0,5")
+	wantTexts(t, web.get(200, "holds/partners.csv"), "wallet,Requests from partners,7,0,5")
 }
 
 func TestOperatorsOnlyReadHoldsAndAuditorsHaveNone(t *testing.T) {
-	p := openConsole(t, withRole(t, acquirerNode(), "operator"), "")
+	web := openConsole(t, withRole(t, acquirerNode(), "operator"), "")
 	for _, at := range []string{"holds", "holds/" + holdID, "warnings/" + warningID, "holds/partners"} {
-		if _, page, _ := strings.Cut(p.read(200, at), "<main"); strings.Contains(page, `method="post"`) || strings.Contains(page, "holds/ask") {
+		if _, page, _ := strings.Cut(web.get(200, at), "<main"); strings.Contains(page, `method="post"`) || strings.Contains(page, "holds/ask") {
 			t.Errorf("%s offers an operator forms that nodes refuse", at)
 		}
 	}
-	if page := openConsole(t, withRole(t, acquirerNode(), "auditor"), "").read(200, "ask"); strings.Contains(page, "Hold requests") {
+	if page := openConsole(t, withRole(t, acquirerNode(), "auditor"), "").get(200, "ask"); strings.Contains(page, "Hold requests") {
 		t.Error("an auditor's menu has holds")
 	}
 }
 
 func TestInboxLeadsToHoldsWarningsAndPartners(t *testing.T) {
-	n := acquirerNode()
+	node := acquirerNode()
 	due := time.Now().UnixMilli()
-	n.inbox = []*apiv1.InboxEntry{
+	node.inbox = []*apiv1.InboxEntry{
 		{Id: "1", What: "hold_asked", State: "new", Partner: "wallet", Hold: holdID, Order: "A-2", Amount: 125_000, Currency: "CNY", DueMs: due, Outcome: "asked"},
 		{Id: "2", What: "hold_ended", State: "new", Partner: "wallet", Hold: "a3", Order: "A-3", Outcome: "returned"},
 		{Id: "3", What: "holds_not_theirs", State: "new", Partner: "wallet", Count: 4},
 		{Id: "4", What: "warning_answered", State: "new", Partner: "wallet", Warning: warningID, Order: "B-1", Outcome: "not_confirmed"}}
-	p := openConsole(t, n, "")
-	wantTexts(t, p.read(200, "inbox?all=no"), "A partner asks for a hold: decide", "wallet, order A-2, 1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
-	wantTexts(t, p.read(200, "inbox?all=no&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
-	wantTexts(t, p.read(200, "inbox.csv"), "1250.00,CNY,"+holdID)
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "inbox?all=no"), "A partner asks for a hold: decide", "wallet, order A-2, 1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
+	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
+	wantTexts(t, web.get(200, "inbox.csv"), "1250.00,CNY,"+holdID)
 }
 
 // A request that was allowed lapses unless the money is held in time.
 func TestAllowedHoldIsNotHeldYet(t *testing.T) {
-	n := acquirerNode()
-	n.holds[1].AllowedBy, n.holds[1].ToDo = "Li", partner.ToHold
-	n.inbox = []*apiv1.InboxEntry{{Id: "1", What: "hold_allowed", State: "new", Partner: "wallet", Hold: holdID, Order: "A-2", DueMs: n.holds[1].AnswerByMs, Outcome: partner.Asked}}
-	p := openConsole(t, n, "")
+	node := acquirerNode()
+	node.holds[1].AllowedBy, node.holds[1].ToDo = "Li", partner.ToHold
+	node.inbox = []*apiv1.InboxEntry{{Id: "1", What: "hold_allowed", State: "new", Partner: "wallet", Hold: holdID, Order: "A-2", DueMs: node.holds[1].AnswerByMs, Outcome: partner.Asked}}
+	web := openConsole(t, node, "")
 	for _, page := range []string{"inbox?all=no", "holds/" + holdID} {
-		text := p.read(200, page)
+		text := web.get(200, page)
 		wantTexts(t, text, "Allowed, not held yet")
 		if strings.Contains(text, "held until") || strings.Contains(text, "Waits for an answer") {
 			t.Errorf("%s shows that the money is held, or that the request was not answered:\n%s", page, text)
 		}
 	}
-	wantTexts(t, p.read(200, "inbox?all=no"), "answer by")
-	wantTexts(t, p.read(200, "inbox?all=no&lang=zh-CN"), "已批准，尚未止付")
+	wantTexts(t, web.get(200, "inbox?all=no"), "answer by")
+	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "已批准，尚未止付")
 }
 
 func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
 	for role, start := range map[string]string{"member": "Waiting for you", "auditor": "Verify"} {
-		p := openConsole(t, withRole(t, acquirerNode(), role), "")
-		page := p.read(200, "today")
+		web := openConsole(t, withRole(t, acquirerNode(), role), "")
+		page := web.get(200, "today")
 		wantTexts(t, page, start)
-		for _, page := range []string{page, p.read(200, "today?since="+time.Now().Format(time.DateOnly))} {
+		for _, page := range []string{page, web.get(200, "today?since="+time.Now().Format(time.DateOnly))} {
 			if strings.Contains(page, "Take in an institution") || strings.Contains(page, "Write a rule") || strings.Contains(page, "Count the hits") {
 				t.Errorf("the %s sees tasks of the hub:\n%s", role, page)
 			}
@@ -232,13 +232,13 @@ func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
 // command line.
 func TestAmountsAreReadInUsualForms(t *testing.T) {
 	for _, written := range [][2]string{{"人民币", "500元"}, {"人民币元", "¥500.00"}, {"ＣＮＹ", "５００"}, {"rmb", "CNY 500"}} {
-		n := acquirerNode()
-		p := openConsole(t, n, "")
-		p.send(200, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", written[0], "amount", written[1], "hours", "24", "do", "send")
-		p.send(200, "holds/partners", "partner", "wallet", "currency", written[0], "amount", written[1], "hours", "24")
+		node := acquirerNode()
+		web := openConsole(t, node, "")
+		web.post(200, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", written[0], "amount", written[1], "hours", "24", "do", "send")
+		web.post(200, "holds/partners", "partner", "wallet", "currency", written[0], "amount", written[1], "hours", "24")
 		for i, want := range []proto.Message{&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 50_000, Currency: "CNY", Code: 12, Hours: 24}, &apiv1.SetAcceptanceRequest{Partner: "wallet", Amount: 50_000, Currency: "CNY", Hours: 24}} {
-			if len(n.requests) != 2 || !proto.Equal(n.requests[i], want) {
-				t.Errorf("%v: the node was told %v, want %v", written, n.requests, want)
+			if len(node.requests) != 2 || !proto.Equal(node.requests[i], want) {
+				t.Errorf("%v: the node was told %v, want %v", written, node.requests, want)
 			}
 		}
 	}

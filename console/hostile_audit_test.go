@@ -13,8 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// hostileLedger returns a ledger with the text [hostile] in each field that the auditor's pages
-// show.
+// hostileLedger returns a ledger with [hostile] in every field that the auditor's pages show.
 func hostileLedger() *fakeLedger {
 	entry := newLine(0, hostile, audit.Phrase{Format: "%s", Args: []any{hostile}})
 	entry.Why, entry.Refusal, entry.Results = hostile, hostile, []risk.Outcome{{Status: risk.Created}}
@@ -25,29 +24,29 @@ func hostileLedger() *fakeLedger {
 		Alarms: []audit.Alarm{{Text: hostile, Accused: []string{hostile}}}}}
 }
 
-// hostileAuditor returns the console of an auditor who has verified a ledger with hostile texts.
+// hostileAuditor returns a client for an auditor's console that has verified hostileLedger.
 func hostileAuditor(t *testing.T) *webClient {
 	console.UseAuditLedger(t, hostileLedger())
-	n := hostileNode()
-	n.profile = client.Profile{Reporter: risk.ID{}.String(), Institution: hostile}
-	n.institutions = []*apiv1.Institution{{Reporter: risk.ID{}.String()}}
-	p := openConsole(t, withAuditorRole(t, n), "")
-	p.send(200, "verify")
-	p.waitForPage("verify")
-	return p
+	node := hostileNode()
+	node.profile = client.Profile{Reporter: risk.ID{}.String(), Institution: hostile}
+	node.institutions = []*apiv1.Institution{{Reporter: risk.ID{}.String()}}
+	web := openConsole(t, withAuditorRole(t, node), "")
+	web.post(200, "verify")
+	web.waitForPage("verify")
+	return web
 }
 
 func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
-		p := hostileAuditor(t)
-		p.read(200, "network?lang="+language)
-		p.send(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40])
+		web := hostileAuditor(t)
+		web.get(200, "network?lang="+language)
+		web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40])
 		for name, page := range map[string]string{
-			"verify":  p.read(200, "verify"),
-			"ledger":  p.read(200, "ledger"),
-			"entry":   p.read(200, "ledger/0"),
-			"then":    p.waitForPage("then/1"),
-			"network": p.read(200, "network"),
+			"verify":  web.get(200, "verify"),
+			"ledger":  web.get(200, "ledger"),
+			"entry":   web.get(200, "ledger/0"),
+			"then":    web.waitForPage("then/1"),
+			"network": web.get(200, "network"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -60,17 +59,17 @@ func TestHostileTextsAreEscapedForAuditor(t *testing.T) {
 		for _, page := range []string{"ledger?listing=", "ledger?institution=", "then?size=", "then?at=", "ledger?from="} {
 			status := 400
 			if strings.HasPrefix(page, "then") {
-				status = 200 // the form with the entered text
+				status = 200 // redisplays the form
 			}
-			wantNoControls(t, p.read(status, page+"%3Cscript%3E%1b%E2%80%AE"))
+			wantNoControls(t, web.get(status, page+"%3Cscript%3E%1b%E2%80%AE"))
 		}
 	}
 }
 
-func TestAuditorSheetsHaveNoFormulas(t *testing.T) {
-	p := hostileAuditor(t)
+func TestAuditorCSVsHaveNoFormulas(t *testing.T) {
+	web := hostileAuditor(t)
 	for _, name := range []string{"verify.csv", "ledger.csv", "ledger/0.csv"} {
-		text := strings.TrimPrefix(p.read(200, name), "\ufeff")
+		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControls(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
@@ -83,12 +82,12 @@ func TestAuditorSheetsHaveNoFormulas(t *testing.T) {
 					escaped++
 				}
 				if strings.HasPrefix(cell, "=") {
-					t.Errorf("%s: %q", name, cell)
+					t.Errorf("%s: unescaped formula %q", name, cell)
 				}
 			}
 		}
-		if escaped == 0 && name != "ledger/0.csv" { // it has only words of the protocol
-			t.Errorf("%s: no cell has the text: %q", name, rows[1:])
+		if escaped == 0 && name != "ledger/0.csv" { // this file contains only protocol terms
+			t.Errorf("%s: no escaped formula found in %q", name, rows[1:])
 		}
 	}
 }

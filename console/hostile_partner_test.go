@@ -10,7 +10,7 @@ import (
 
 // addHostilePartners adds holds, warnings and partners with hostile texts. Only fields that an
 // address or the program's own tables determine have usual values.
-func addHostilePartners(n *fakeNode) *fakeNode {
+func addHostilePartners(node *fakeNode) *fakeNode {
 	askedHold, heldMoney, sentRequest := fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{})
 	askedHold.Id, askedHold.State, askedHold.Received, askedHold.AllowedBy = holdID, "asked", true, ""
 	heldMoney.Id, heldMoney.State, heldMoney.Received = strings.Repeat("a", 32), "held", true
@@ -21,28 +21,28 @@ func addHostilePartners(n *fakeNode) *fakeNode {
 	if err != nil {
 		panic(err)
 	}
-	n.holds, n.warnings, n.partners, n.notice = []*apiv1.Hold{askedHold, heldMoney, sentRequest}, []*apiv1.OrderWarning{warning, answeredWarning}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}, hostile+"\n\n"+hostile
-	n.messages = []*apiv1.KeptMessage{{Signed: &apiv1.SignedMessage{Message: message}}}
-	return n
+	node.holds, node.warnings, node.partners, node.notice = []*apiv1.Hold{askedHold, heldMoney, sentRequest}, []*apiv1.OrderWarning{warning, answeredWarning}, []*apiv1.Partner{fillHostile(&apiv1.Partner{})}, hostile+"\n\n"+hostile
+	node.messages = []*apiv1.KeptMessage{{Signed: &apiv1.SignedMessage{Message: message}}}
+	return node
 }
 
 func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
-		p := openConsole(t, addHostilePartners(&fakeNode{}), "")
-		p.read(200, "ask?lang="+language)
+		web := openConsole(t, addHostilePartners(&fakeNode{}), "")
+		web.get(200, "ask?lang="+language)
 		for name, page := range map[string]string{
-			"holds":             p.read(200, "holds"),
-			"hold asked for":    p.read(200, "holds/"+holdID),
-			"hold":              p.read(200, "holds/"+strings.Repeat("a", 32)),
-			"lapsed hold":       p.read(200, "holds/"+strings.Repeat("b", 32)),
-			"notice":            p.read(200, "holds/"+holdID+"/notice"),
-			"form for a hold":   p.send(400, "holds/ask", "words", hostile, "order", hostile),
-			"what is asked for": p.send(200, "holds/ask", "partner", hostile, "order", "W-9", "words", hostile, "code", "12", "currency", "CNY", "amount", "1"),
-			"warnings":          p.read(200, "warnings"),
-			"warning":           p.read(200, "warnings/"+warningID),
-			"answered warning":  p.read(200, "warnings/"+strings.Repeat("c", 32)),
-			"form to warn":      p.send(400, "warnings/send", "orders", hostile),
-			"partners":          p.read(200, "holds/partners"),
+			"holds":             web.get(200, "holds"),
+			"hold asked for":    web.get(200, "holds/"+holdID),
+			"hold":              web.get(200, "holds/"+strings.Repeat("a", 32)),
+			"lapsed hold":       web.get(200, "holds/"+strings.Repeat("b", 32)),
+			"notice":            web.get(200, "holds/"+holdID+"/notice"),
+			"form for a hold":   web.post(400, "holds/ask", "words", hostile, "order", hostile),
+			"what is asked for": web.post(200, "holds/ask", "partner", hostile, "order", "W-9", "words", hostile, "code", "12", "currency", "CNY", "amount", "1"),
+			"warnings":          web.get(200, "warnings"),
+			"warning":           web.get(200, "warnings/"+warningID),
+			"answered warning":  web.get(200, "warnings/"+strings.Repeat("c", 32)),
+			"form to warn":      web.post(400, "warnings/send", "orders", hostile),
+			"partners":          web.get(200, "holds/partners"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -56,9 +56,9 @@ func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 }
 
 func TestPartnerSheetsHaveNoFormulas(t *testing.T) {
-	p := openConsole(t, addHostilePartners(&fakeNode{}), "")
+	web := openConsole(t, addHostilePartners(&fakeNode{}), "")
 	for _, name := range []string{"holds.csv", "warnings.csv", "holds/partners.csv"} {
-		text := strings.TrimPrefix(p.read(200, name), "\ufeff")
+		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControls(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
@@ -70,11 +70,11 @@ func TestPartnerSheetsHaveNoFormulas(t *testing.T) {
 				escaped++
 			}
 			if strings.HasPrefix(cell, "=") {
-				t.Errorf("%s: %q", name, cell)
+				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
 		if escaped == 0 {
-			t.Errorf("%s: no cell has the text: %q", name, rows[1])
+			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}
 }

@@ -8,39 +8,39 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// hostileRiskNode returns a node with hostile texts for the risk officer's pages. Only fields that
-// an address or the program's own tables determine have usual values.
+// hostileRiskNode returns a node with [hostile] text for the risk officer's pages. Ids, kinds and
+// states stay valid so that the pages can be found.
 func hostileRiskNode() *fakeNode {
-	n := hostileNode()
+	node := hostileNode()
 	listing := fillHostile(&apiv1.Listing{})
-	listing.Id, listing.Reporter, listing.Epoch, listing.Token, listing.Kind, listing.State = "41.7", "1", 3, someToken.Token, "phone", "active"
-	a := fillHostile(&apiv1.Alert{})
-	a.Listing, a.Cursor, a.Token, a.Kind = "41.7", 1, someToken, "phone"
+	listing.Id, listing.Reporter, listing.Epoch, listing.Token, listing.Kind, listing.State = "41.7", "1", 3, testToken.Token, "phone", "active"
+	hostileAlert := fillHostile(&apiv1.Alert{})
+	hostileAlert.Listing, hostileAlert.Cursor, hostileAlert.Token, hostileAlert.Kind = "41.7", 1, testToken, "phone"
 	exception := fillHostile(&apiv1.Override{})
-	exception.Reporter, exception.Kind, exception.Tokens = "", "phone", []*apiv1.AskedListing{{Epoch: 3, Token: someToken.Token}}
-	n.listings, n.alerts, n.overrides = []*apiv1.Listing{listing}, []*apiv1.Alert{a}, []*apiv1.Override{exception}
-	n.pastDecisions.Decisions[0].Answer.Advice = "deny" // only a stopped payment has a notice
-	n.found = &apiv1.FindListingsResponse{Listings: n.listings}
-	return n
+	exception.Reporter, exception.Kind, exception.Tokens = "", "phone", []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}
+	node.listings, node.alerts, node.overrides = []*apiv1.Listing{listing}, []*apiv1.Alert{hostileAlert}, []*apiv1.Override{exception}
+	node.pastDecisions.Decisions[0].Answer.Advice = "deny" // only a stopped payment has a notice
+	node.findResponse = &apiv1.FindListingsResponse{Listings: node.listings}
+	return node
 }
 
 func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
-	at := "?subject=" + someSubject
+	subjectQuery := "?subject=" + testSubject
 	for _, language := range []string{"en", "zh-CN"} {
-		p := openConsole(t, hostileRiskNode(), "")
-		p.read(200, "ask?lang="+language)
+		web := openConsole(t, hostileRiskNode(), "")
+		web.get(200, "ask?lang="+language)
 		line := strings.NewReplacer("\r", "", "\n", "").Replace(hostile)
 		for name, page := range map[string]string{
-			"trial":               p.sendReport(200, "bad.txt", line, "kind", "phone"),
-			"form of a report":    p.sendReport(400, "bad.txt", line, "kind", "", "reference", hostile+"."),
-			"listings":            p.read(200, "listings"),
-			"listings of one":     p.read(200, "listings"+at),
-			"listing":             p.read(200, "listings/41.7"+at),
-			"alerts":              p.read(200, "alerts"),
-			"alert":               p.read(200, "alerts/41.7"),
-			"exceptions":          p.read(200, "exceptions"),
-			"end of an exception": p.read(200, "exceptions/end"+at),
-			"way out":             p.read(200, "decisions/"+decisionID+"/appeal"),
+			"trial":                 web.postReport(200, "bad.txt", line, "kind", "phone"),
+			"report form":           web.postReport(400, "bad.txt", line, "kind", "", "reference", hostile+"."),
+			"listings":              web.get(200, "listings"),
+			"listings of a subject": web.get(200, "listings"+subjectQuery),
+			"listing":               web.get(200, "listings/41.7"+subjectQuery),
+			"alerts":                web.get(200, "alerts"),
+			"alert":                 web.get(200, "alerts/41.7"),
+			"exceptions":            web.get(200, "exceptions"),
+			"end of an exception":   web.get(200, "exceptions/end"+subjectQuery),
+			"appeal notice":         web.get(200, "decisions/"+decisionID+"/appeal"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -50,17 +50,17 @@ func TestHostileTextsAreEscapedForRiskOfficer(t *testing.T) {
 				}
 			})
 		}
-		for _, page := range []string{"listings/41.7/extend" + at, "listings/41.7/lift" + at, "exceptions/extend" + at} {
-			wantNoControls(t, p.read(200, page))
+		for _, page := range []string{"listings/41.7/extend" + subjectQuery, "listings/41.7/lift" + subjectQuery, "exceptions/extend" + subjectQuery} {
+			wantNoControls(t, web.get(200, page))
 		}
 	}
 }
 
-func TestRiskSheetsHaveNoFormulas(t *testing.T) {
-	p := openConsole(t, hostileRiskNode(), "")
-	p.sendReport(200, "bad.txt", "=cmd()|x\n", "kind", "phone")
-	for _, name := range []string{"alerts.csv", "listings.csv", "listings.csv?subject=" + someSubject, "exceptions.csv", "report/0/rejects.csv"} {
-		text := strings.TrimPrefix(p.read(200, name), "\ufeff")
+func TestRiskCSVsHaveNoFormulas(t *testing.T) {
+	web := openConsole(t, hostileRiskNode(), "")
+	web.postReport(200, "bad.txt", "=cmd()|x\n", "kind", "phone")
+	for _, name := range []string{"alerts.csv", "listings.csv", "listings.csv?subject=" + testSubject, "exceptions.csv", "report/0/rejects.csv"} {
+		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControls(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
@@ -72,11 +72,11 @@ func TestRiskSheetsHaveNoFormulas(t *testing.T) {
 				escaped++
 			}
 			if strings.HasPrefix(cell, "=") {
-				t.Errorf("%s: %q", name, cell)
+				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
 		if escaped == 0 {
-			t.Errorf("%s: no cell has the text: %q", name, rows[1])
+			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}
 }

@@ -12,11 +12,12 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// hostile is a text that somebody could write into any field to attack a reader. It has a formula,
-// a script and control characters.
+// hostile is attacker-controlled text. It contains a spreadsheet formula, a script and control
+// characters.
 const hostile = "=cmd()|<script>alert(1)</script>\"'><b>\x1b[2J\r\u202eright\u200f\u2028"
 
-// fillHostile sets every text of a message to the hostile one, and adds one element to every list.
+// fillHostile sets every string field of a message to hostile, and adds one element to each list of
+// strings or messages.
 func fillHostile[M proto.Message](message M) M {
 	fillMessage(message.ProtoReflect(), 4)
 	return message
@@ -44,24 +45,24 @@ func fillMessage(m protoreflect.Message, depth int) {
 	}
 }
 
-// hostileNode returns a node that has the text [hostile] in all fields of its answers.
+// hostileNode returns a node whose responses have [hostile] in every field.
 func hostileNode() *fakeNode {
-	n := &fakeNode{fakeRiskData: fakeRiskData{answer: fillHostile(&apiv1.CheckResponse{}), pastDecisions: fillHostile(&apiv1.ListDecisionsResponse{})}, fakeAuditData: fakeAuditData{status: fillHostile(&apiv1.StatusResponse{}), institution: fillHostile(&apiv1.Institution{})}, fakeHubData: fakeHubData{sets: fillHostile(&apiv1.RuleSetsResponse{})}, profile: client.Profile{Reporter: "1"}}
-	n.sets.Active, n.sets.Running = 1, 1
-	n.answer.DecisionId, n.pastDecisions.Decisions[0].Id, n.pastDecisions.Unreachable = decisionID, decisionID, nil
-	return n
+	node := &fakeNode{fakeRiskData: fakeRiskData{answer: fillHostile(&apiv1.CheckResponse{}), pastDecisions: fillHostile(&apiv1.ListDecisionsResponse{})}, fakeAuditData: fakeAuditData{status: fillHostile(&apiv1.StatusResponse{}), institution: fillHostile(&apiv1.Institution{})}, fakeHubData: fakeHubData{sets: fillHostile(&apiv1.RuleSetsResponse{})}, profile: client.Profile{Reporter: "1"}}
+	node.sets.Active, node.sets.Running = 1, 1
+	node.answer.DecisionId, node.pastDecisions.Decisions[0].Id, node.pastDecisions.Unreachable = decisionID, decisionID, nil
+	return node
 }
 
 func TestHostileTextsAreEscaped(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
-		p := openConsole(t, hostileNode(), "")
-		p.read(200, "ask?lang="+language)
+		web := openConsole(t, hostileNode(), "")
+		web.get(200, "ask?lang="+language)
 		for name, page := range map[string]string{
-			"ask":       p.send(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40]),
-			"decisions": p.read(200, "decisions"),
-			"decision":  p.read(200, "decisions/"+decisionID),
-			"network":   p.read(200, "network"),
-			"rules":     p.read(200, "rules"),
+			"ask":       web.post(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostile[:40]),
+			"decisions": web.get(200, "decisions"),
+			"decision":  web.get(200, "decisions/"+decisionID),
+			"network":   web.get(200, "network"),
+			"rules":     web.get(200, "rules"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -74,18 +75,18 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 	}
 }
 
-// wantNoControls fails if a text has control characters that change how it is shown.
+// wantNoControls fails the test if text contains any of the control characters in hostile.
 func wantNoControls(t *testing.T, text string) {
 	t.Helper()
 	if index := strings.IndexAny(text, "\x1b\u202e\u200f\u2028"); index >= 0 {
-		t.Errorf("%q", text[max(0, index-40):index+10])
+		t.Errorf("unescaped control character in %q", text[max(0, index-40):index+10])
 	}
 }
 
-func TestSheetsHaveNoFormulas(t *testing.T) {
-	p := openConsole(t, hostileNode(), "")
+func TestCSVsHaveNoFormulas(t *testing.T) {
+	web := openConsole(t, hostileNode(), "")
 	for _, name := range []string{"decisions.csv", "network.csv"} {
-		text := strings.TrimPrefix(p.read(200, name), "\ufeff")
+		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControls(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 		if err != nil || len(rows) < 2 {
@@ -97,11 +98,11 @@ func TestSheetsHaveNoFormulas(t *testing.T) {
 				escaped++
 			}
 			if strings.HasPrefix(cell, "=") {
-				t.Errorf("%s: %q", name, cell)
+				t.Errorf("%s: unescaped formula %q", name, cell)
 			}
 		}
 		if escaped == 0 {
-			t.Errorf("%s: no cell has the text: %q", name, rows[1])
+			t.Errorf("%s: no escaped formula found in %q", name, rows[1])
 		}
 	}
 }

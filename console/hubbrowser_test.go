@@ -16,14 +16,14 @@ import (
 	"github.com/risknet/risknet/console"
 )
 
-// openPage opens a page of a console in the browser, through a new link.
-func (phone *phoneBrowser) openPage(c *console.Console, page string) *phoneBrowser {
+// openPage opens a console page through a new link.
+func (phone *phoneBrowser) openPage(tc *console.Console, page string) *phoneBrowser {
 	phone.t.Helper()
-	phone.run(chromedp.Navigate(c.Link(page)))
+	phone.run(chromedp.Navigate(tc.Link(page)))
 	return phone
 }
 
-// pressElement moves the focus to a button or link, and presses the Enter key.
+// pressElement focuses a button or link and presses Enter.
 func (phone *phoneBrowser) pressElement(selector string) {
 	phone.t.Helper()
 	phone.run(chromedp.WaitVisible(chromedp.CSS(selector)))
@@ -47,107 +47,107 @@ func (phone *phoneBrowser) saveFile(selector string) string {
 		if len(files) == 1 {
 			return files[0]
 		}
-		time.Sleep(50 * time.Millisecond) // the browser does not report the end of a download
+		time.Sleep(50 * time.Millisecond) // polls, as there is no download event to wait for
 	}
 	phone.t.Fatalf("%s saved no file", selector)
 	return ""
 }
 
-// shownTexts has the texts that the pages must show in one language.
-type shownTexts struct {
-	language, applied, approved, testing, passed, trial, second, sent, signed, live, mine string
-	toSigned, rule, warns, newRule, force, today                                          string
+// expectedTexts holds the expected texts in one language.
+type expectedTexts struct {
+	language, applied, approved, testing, passed, trial, needsSecondSigner, sent, signed, live, you string
+	moveToSigned, ruleID, noErrors, newRule, inForce, today                                         string
 }
 
-var bothLanguages = []shownTexts{
+var bothLanguages = []expectedTexts{
 	{"en", "Applied", "Admission approved", "Conformance test", "Passed: all", "Trial in production", "A second person has to sign this", "Sent: it is in the ledger", "Contract signed", "its reports count", "You",
 		"to signed", "hub-en", "No errors", "1 rule is new: hub-en", "Rule set 2, in force", "Rule set 2 was put in force."},
 	{"zh-CN", "已申请", "机构准入", "联调测试", "通过：", "生产验证", "该操作需要第二人签署", "已提交并写入账本", "协议签约", "其报送开始生效", "您",
 		"协议签约", "hub-zh", "没有错误", "新增 1 条规则：hub-zh", "规则集 2, 生效中", "规则集 2 已启用。"},
 }
 
-func TestInstitutionIsTakenInByKeyboard(t *testing.T) {
-	for _, c := range bothLanguages {
-		t.Run(c.language, func(t *testing.T) {
+func TestAdmitInstitutionByKeyboard(t *testing.T) {
+	for _, tc := range bothLanguages {
+		t.Run(tc.language, func(t *testing.T) {
 			office := newOffice(t)
-			ann := startBrowser(t, c.language).openPage(office.startConsole(office.ann), "institutions")
-			bea := startBrowser(t, c.language).openPage(office.startConsole(office.bea), "drafts")
-			ann.checkPage("institutions", ".stages", c.approved, c.trial)
+			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "institutions")
+			bea := startBrowser(t, tc.language).openPage(office.startConsole(office.bea), "drafts")
+			ann.checkPage("institutions", ".stages", tc.approved, tc.trial)
 			ann.pressElement("#new")
 			ann.checkPage("newcomer", "#write")
-			key, public := office.newcomer()
+			key, public := office.newApplicantKey()
 			ann.run(chromedp.SetUploadFiles(chromedp.CSS("#key"), []string{public}))
 			ann.focusElement("#name")
 			ann.pressKeys("member-1")
 			file := ann.saveFile("#write")
-			reporter := office.applicantSigns(file, key, "member-1")
+			reporter := office.signAsApplicant(file, key, "member-1")
 			ann.run(chromedp.SetUploadFiles(chromedp.CSS("#application"), []string{file}))
 			ann.focusElement("#same")
 			ann.pressKeys(kb.End, strings.Repeat(kb.Backspace, 20), "member-1")
 			ann.pressElement("#send")
-			ann.checkPage("applied", "#next", "member-1", c.applied)
+			ann.checkPage("applied", "#next", "member-1", tc.applied)
 			office.setReporter(reporter)
 
-			for _, stage := range []string{c.approved, c.testing} {
+			for _, stage := range []string{tc.approved, tc.testing} {
 				ann.pressElement("#next")
 				ann.checkPage("order", "#go", "member-1")
 				ann.pressElement("#go")
 				ann.checkPage("moved", "#next", stage)
 			}
 			ann.pressElement("#run")
-			ann.checkPage("passed", "#back", c.passed)
+			ann.checkPage("passed", "#back", tc.passed)
 			ann.pressElement("#back")
 			ann.pressElement("#next")
 			ann.checkPage("order-trial", "#go", "member-1")
 			ann.pressElement("#go")
-			ann.checkPage("trial", "dl", c.trial)
+			ann.checkPage("trial", "dl", tc.trial)
 
-			for i, stage := range []string{c.toSigned, c.live} {
+			for i, stage := range []string{tc.moveToSigned, tc.live} {
 				ann.pressElement("#next")
-				ann.checkPage(fmt.Sprint("order-two-", i), "#go", c.second, stage)
+				ann.checkPage(fmt.Sprint("order-two-", i), "#go", tc.needsSecondSigner, stage)
 				ann.pressElement("#go")
 				ann.checkPage(fmt.Sprint("drafted-", i), "dl", stage)
 				bea.pressElement("nav a[href$='/drafts']")
-				bea.checkPage(fmt.Sprint("to-sign-", i), "main table", c.mine, "member-1")
+				bea.checkPage(fmt.Sprint("to-sign-", i), "main table", tc.you, "member-1")
 				bea.pressElement("main td a")
 				bea.checkPage(fmt.Sprint("draft-", i), "#both", stage, "member-1")
 				bea.pressElement("#both")
-				bea.checkPage(fmt.Sprint("sent-", i), "main [role=status]", c.sent)
+				bea.checkPage(fmt.Sprint("sent-", i), "main [role=status]", tc.sent)
 				ann.pressElement("nav a[href$='/institutions']")
 				ann.pressElement("main td a[href$='" + reporter + "']")
 				ann.checkPage(fmt.Sprint("after-", i), "dl", "member-1")
 			}
 			if stage := office.stage(reporter); stage != "live" {
-				t.Errorf("it is %s", stage)
+				t.Errorf("got stage %s, want live", stage)
 			}
 		})
 	}
 }
 
 func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
-	for _, c := range bothLanguages {
-		t.Run(c.language, func(t *testing.T) {
+	for _, tc := range bothLanguages {
+		t.Run(tc.language, func(t *testing.T) {
 			office := newOffice(t)
-			ann := startBrowser(t, c.language).openPage(office.startConsole(office.ann), "rules")
-			bea := startBrowser(t, c.language).openPage(office.startConsole(office.bea), "drafts")
+			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "rules")
+			bea := startBrowser(t, tc.language).openPage(office.startConsole(office.bea), "drafts")
 			ann.checkPage("rules", "#edit")
 			ann.pressElement("#edit")
 			ann.focusElement("#source")
 			ann.run(chromedp.KeyEvent("a", chromedp.KeyModifiers(chromedp.ModifierCtrl)))
-			ann.pressKeys(strings.ReplaceAll("id: "+c.rule+"\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limits\nreason: {en: Large., zh: 大额。}", "\n", kb.Enter))
+			ann.pressKeys(strings.ReplaceAll("id: "+tc.ruleID+"\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limits\nreason: {en: Large., zh: 大额。}", "\n", kb.Enter))
 			ann.pressElement("#check")
 			ann.checkPage("faults", "main table", "limits")
 			ann.focusElement("#source")
 			ann.run(chromedp.KeyEvent("a", chromedp.KeyModifiers(chromedp.ModifierCtrl)))
-			ann.pressKeys(strings.ReplaceAll("id: "+c.rule+"\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}", "\n", kb.Enter))
+			ann.pressKeys(strings.ReplaceAll("id: "+tc.ruleID+"\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}", "\n", kb.Enter))
 			ann.pressElement("#check")
-			ann.checkPage("checked", "main [role=status]", c.warns, c.newRule)
+			ann.checkPage("checked", "main [role=status]", tc.noErrors, tc.newRule)
 			ann.pressElement("#try")
 			ann.checkPage("tried", "#back")
 			ann.pressElement("#back")
-			ann.checkPage("checked-again", "main [role=status]", c.newRule)
+			ann.checkPage("checked-again", "main [role=status]", tc.newRule)
 			ann.pressElement("#publish")
-			ann.checkPage("order-rules", "#go", c.second, c.newRule)
+			ann.checkPage("order-rules", "#go", tc.needsSecondSigner, tc.newRule)
 			ann.focusElement("#why")
 			ann.pressKeys("case 2026-17")
 			ann.pressElement("#go")
@@ -155,13 +155,13 @@ func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
 
 			bea.pressElement("nav a[href$='/drafts']")
 			bea.pressElement("main td a")
-			bea.checkPage("draft-rules", "#both", c.newRule, "case 2026-17")
+			bea.checkPage("draft-rules", "#both", tc.newRule, "case 2026-17")
 			bea.pressElement("#both")
-			bea.checkPage("sent-rules", "main [role=status]", c.sent)
+			bea.checkPage("sent-rules", "main [role=status]", tc.sent)
 			bea.pressElement("nav a[href$='/rules']")
-			bea.checkPage("rules-after", "main table", c.force)
+			bea.checkPage("rules-after", "main table", tc.inForce)
 			bea.pressElement("nav a[href$='/today']")
-			bea.checkPage("today", ".timeline", c.today)
+			bea.checkPage("today", ".timeline", tc.today)
 		})
 	}
 }

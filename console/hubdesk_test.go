@@ -12,20 +12,20 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// fakeHubData has the answers of a [fakeNode] to the hub's pages.
+// fakeHubData holds a [fakeNode]'s responses for the hub's pages.
 type fakeHubData struct {
 	sets   *apiv1.RuleSetsResponse
 	hits   *apiv1.HitsResult
-	source []byte // of each rule set; nil for the starter set
+	source []byte // returned for every version; nil means the starter set
 
 	network        *apiv1.NetworkResponse
 	statusRows     []*apiv1.StatusRow
 	trialResult    *apiv1.TrialResult
 	drafts         []client.KeptDraft
 	authorKey      ed25519.PrivateKey   // key of the draft's author
-	signerKey      ed25519.PrivateKey   // key of the person at the console
+	signerKey      ed25519.PrivateKey   // key of the console's user
 	otherKeys      []ed25519.PrivateKey // further keys of the profile
-	memberRequests int                  // number of requests to the members
+	memberRequests int                  // calls to AskHits and AskTrial
 
 	permits        *apiv1.ListPermitsResponse
 	permitRequests []client.WaitingPermit
@@ -110,33 +110,35 @@ func (n *fakeHubData) ConformanceAt(context.Context, *apiv1.Node, string) (*clie
 	return nil, nil, errors.New("node: there is none")
 }
 
-// The following calls are methods of fakeNode, because pages of other roles need them too.
+// The methods below are on fakeNode because other roles' pages need them too.
 
-func (n *fakeNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
-	if n.network == nil {
+func (node *fakeNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
+	if node.network == nil {
 		return &apiv1.NetworkResponse{}, nil
 	}
-	return n.network, nil
+	return node.network, nil
 }
 
-func (n *fakeNode) Status(context.Context) ([]*apiv1.StatusRow, error) { return n.statusRows, nil }
-
-func (n *fakeNode) Policy(context.Context) (*risk.Policy, error) { return &risk.Policy{}, nil }
-
-func (n *fakeNode) Lives(context.Context) ([]risk.LongestLife, uint32, error) { return nil, 0, nil }
-
-func (n *fakeNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
-	return &n.codes, nil
+func (node *fakeNode) Status(context.Context) ([]*apiv1.StatusRow, error) {
+	return node.statusRows, nil
 }
 
-func (n *fakeNode) Protections(context.Context) ([]*apiv1.Protection, error) { return nil, nil }
+func (node *fakeNode) Policy(context.Context) (*risk.Policy, error) { return &risk.Policy{}, nil }
 
-func (n *fakeNode) Export(context.Context, bool, func(*apiv1.Listing) error) error { return nil }
+func (node *fakeNode) Lives(context.Context) ([]risk.LongestLife, uint32, error) { return nil, 0, nil }
 
-func (n *fakeNode) FreshKeyring(context.Context) (*client.Keyring, error) {
+func (node *fakeNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
+	return &node.codes, nil
+}
+
+func (node *fakeNode) Protections(context.Context) ([]*apiv1.Protection, error) { return nil, nil }
+
+func (node *fakeNode) Export(context.Context, bool, func(*apiv1.Listing) error) error { return nil }
+
+func (node *fakeNode) FreshKeyring(context.Context) (*client.Keyring, error) {
 	return nil, errors.New("keyring: there is none")
 }
 
-func (n *fakeNode) Cosigner() (*client.Author, error) {
-	return &client.Author{Keys: append([]ed25519.PrivateKey{n.signerKey}, n.otherKeys...), To: n}, nil
+func (node *fakeNode) Cosigner() (*client.Author, error) {
+	return &client.Author{Keys: append([]ed25519.PrivateKey{node.signerKey}, node.otherKeys...), To: node}, nil
 }

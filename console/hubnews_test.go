@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// encodeLeaf returns an encoded entry of the ledger with the present time.
+// encodeLeaf returns an encoded ledger entry with the current time.
 func encodeLeaf(t *testing.T, params risk.Params, refusal risk.Refusal) []byte {
 	t.Helper()
 	now := time.Now().UnixMilli()
@@ -26,20 +26,20 @@ func encodeLeaf(t *testing.T, params risk.Params, refusal risk.Refusal) []byte {
 }
 
 func TestHubStartPageShowsUnusualEvents(t *testing.T) {
-	n := withRole(t, &fakeNode{}, "hub")
-	n.sets = &apiv1.RuleSetsResponse{}
+	node := withRole(t, &fakeNode{}, "hub")
+	node.sets = &apiv1.RuleSetsResponse{}
 	setStatus := func(role string) {
-		n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Institution: "hub", Role: "leader"}, {Name: "n2", Institution: "bank", Role: role}}}
+		node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Institution: "hub", Role: "leader"}, {Name: "n2", Institution: "bank", Role: role}}}
 	}
 	setStatus("voter")
-	c := startConsole(t, n)
+	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
-	p := openLink(t, c, "today")
+	web := openLink(t, c, "today")
 	wantNews := func(page, first string, texts ...string) {
 		t.Helper()
 		text := ""
-		await.Condition(t, first, func() bool { // the page can first show an older answer of slow nodes
-			text = p.readWhole(page)
+		await.Condition(t, first, func() bool { // the page may show cached data at first
+			text = web.getLoaded(page)
 			return strings.Contains(text, first)
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
@@ -51,37 +51,37 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	wantNews("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
 
 	setStatus("voter")
-	n.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
+	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
 	wantNews("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
 		"What has happened", "was taken back")
 }
 
-// As long as the ledger is being read, the page does not claim that nothing has happened.
+// While the ledger is loading, the page must not claim that nothing happened.
 func TestHubStartPageHasNoFiguresBeforeLedgerIsRead(t *testing.T) {
-	n := withRole(t, &fakeNode{}, "hub")
-	n.sets, n.status = &apiv1.RuleSetsResponse{}, &apiv1.StatusResponse{}
-	c := startConsole(t, n)
+	node := withRole(t, &fakeNode{}, "hub")
+	node.sets, node.status = &apiv1.RuleSetsResponse{}, &apiv1.StatusResponse{}
+	c := startConsole(t, node)
 	release := c.BlockLedger()
 	defer release()
-	page := openLink(t, c, "today").read(200, "today")
+	page := openLink(t, c, "today").get(200, "today")
 	wantInOrder(t, page, "New listings</dt><dd>–</dd>", "the ledger is being read", "Refused commands</dt><dd>–</dd>", "The ledger is being read.")
 	if strings.Contains(page, "Nothing was reported") || strings.Contains(page, "no command was refused") {
-		t.Errorf("the page says that nothing has happened: %s", page)
+		t.Errorf("page claims that nothing happened: %s", page)
 	}
 }
 
 func TestHubStartPageNamesDecisionsOnComplaints(t *testing.T) {
-	n := withRole(t, &fakeNode{}, "hub")
-	n.sets, n.status = &apiv1.RuleSetsResponse{}, &apiv1.StatusResponse{}
-	c := startConsole(t, n)
+	node := withRole(t, &fakeNode{}, "hub")
+	node.sets, node.status = &apiv1.RuleSetsResponse{}, &apiv1.StatusResponse{}
+	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{1}, Act: risk.Overturn}}}, risk.Accepted),
 		encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{2}, Act: risk.Concede}}}, risk.Accepted))
-	p := openLink(t, c, "today")
-	page := p.readWhole("today")
+	web := openLink(t, c, "today")
+	page := web.getLoaded("today")
 	wantInOrder(t, page, "What has happened", "Complaint: The hub decides: the listing ends")
 	if strings.Contains(page, "gives in") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")
 	}
-	wantTexts(t, p.read(200, "today.csv"), "The hub decides: the listing ends")
+	wantTexts(t, web.get(200, "today.csv"), "The hub decides: the listing ends")
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// hubOffice is a network whose hub has two employees, ann and bea. Each has a key and a computer of
-// her own.
+// hubOffice is a network whose hub has two employees, ann and bea. Each has her own key and client.
 type hubOffice struct {
 	t        *testing.T
 	network  *testNetwork
@@ -22,25 +21,25 @@ type hubOffice struct {
 
 func newOffice(t *testing.T) *hubOffice {
 	t.Helper()
-	l := newNetwork(t, 2)
-	office := &hubOffice{t: t, network: l}
-	for i, person := range []**client.Client{&office.ann, &office.bea} {
-		p, err := client.LoadProfile(l.Plan.Profiles["hub"])
+	network := newNetwork(t, 2)
+	office := &hubOffice{t: t, network: network}
+	for i, employee := range []**client.Client{&office.ann, &office.bea} {
+		profile, err := client.LoadProfile(network.Plan.Profiles["hub"])
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.SigningKey, p.CosigningKeys = append([]string{p.SigningKey}, p.CosigningKeys...)[i], nil
-		p.Outbox = filepath.Join(t.TempDir(), "outbox.ndjson")
-		if *person, err = client.Dial(p, ""); err != nil {
+		profile.SigningKey, profile.CosigningKeys = append([]string{profile.SigningKey}, profile.CosigningKeys...)[i], nil
+		profile.Outbox = filepath.Join(t.TempDir(), "outbox.ndjson")
+		if *employee, err = client.Dial(profile, ""); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup((*person).Close)
+		t.Cleanup((*employee).Close)
 	}
 	return office
 }
 
-// startConsole starts a person's console. The hub's openings.txt is beside the profile.
-func (office *hubOffice) startConsole(person *client.Client) *console.Console {
+// startConsole starts an employee's console, with a private copy of the hub's openings.txt.
+func (office *hubOffice) startConsole(employee *client.Client) *console.Console {
 	office.t.Helper()
 	dir := office.t.TempDir()
 	text, err := os.ReadFile(filepath.Join(office.network.Plan.Dir, "profiles", "openings.txt"))
@@ -50,49 +49,48 @@ func (office *hubOffice) startConsole(person *client.Client) *console.Console {
 	if err != nil {
 		office.t.Fatal(err)
 	}
-	return office.network.serve(person, dir)
+	return office.network.serve(employee, dir)
 }
 
-func TestTwoPersonsPutRuleInForceAndTodaySaysSo(t *testing.T) {
+func TestRuleActivationWithTwoSigners(t *testing.T) {
 	office := newOffice(t)
 	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
 	ruleSource := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
-	page := ann.sendFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
+	page := ann.postFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
 	wantTexts(t, page, "puts rule set 2", "1 rule is new: large-today", "A second person has to sign this", "nobody has run one")
-	wantTexts(t, ann.send(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "case 2026-17"), "Still to sign", "case 2026-17")
+	wantTexts(t, ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "case 2026-17"), "Still to sign", "case 2026-17")
 
-	page = bea.read(200, "drafts")
+	page = bea.get(200, "drafts")
 	wantTexts(t, page, "puts rule set 2", "case 2026-17", "you")
 	id := between(t, page, `/drafts/`, `"`)
-	page = bea.read(200, "drafts/"+id)
+	page = bea.get(200, "drafts/"+id)
 	wantTexts(t, page, "in place of 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
-	wantTexts(t, bea.send(200, "drafts/"+id, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
-	wantTexts(t, ann.read(200, "rules"), "Rule set 2, in force", "large-today")
-	wantTexts(t, ann.read(200, "rules/compare"), "1 rule is new: large-today")
-	wantTexts(t, ann.read(200, "rules/change?do=restore&version=1"), "brings rule set 1 back", "large-today</td><td>ends")
+	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
+	wantTexts(t, ann.get(200, "rules/compare"), "1 rule is new: large-today")
+	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "brings rule set 1 back", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
-	shownHash := orderHash(t, bea.send(200, "rules/change", switchOffForm...))
+	shownHash := orderHash(t, bea.post(200, "rules/change", switchOffForm...))
 	changedForm := append(slices.Clone(switchOffForm[:len(switchOffForm)-1]), "3", "read", shownHash)
-	wantTexts(t, bea.send(400, "rules/change", changedForm...), "nothing is signed yet", "off for 3h")
-	wantTexts(t, bea.send(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
-	wantTexts(t, ann.send(200, "rules/change", "do", "restore", "active", "2", "version", "1"), "Rule set 1, in force")
-	wantTexts(t, ann.send(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is in force already")
-	await.Condition(t, "the whole page of today", func() bool {
-		page = ann.read(200, "today")
+	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing is signed yet", "off for 3h")
+	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
+	wantTexts(t, ann.post(200, "rules/change", "do", "restore", "active", "2", "version", "1"), "Rule set 1, in force")
+	wantTexts(t, ann.post(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is in force already")
+	await.Condition(t, "the start page to finish loading", func() bool {
+		page = ann.get(200, "today")
 		return !strings.Contains(page, "is still being read")
 	})
 	wantTexts(t, page, "Rule set 2 was put in force.", "Rule large-today was turned off for up to 2 hours.", "Rule set 1 was brought back in place of 2.", "member-1 was taken in.")
-	wantTexts(t, ann.read(200, "today.csv"), "Rule set 2 was put in force.")
+	wantTexts(t, ann.get(200, "today.csv"), "Rule set 2 was put in force.")
 }
 
-// between returns the text after the first occurrence of before, up to the next occurrence of
-// after.
+// between returns the text between the first occurrence of before and the next occurrence of after.
 func between(t *testing.T, page, before, after string) string {
 	t.Helper()
-	_, rest, found := strings.Cut(page, before)
-	text, _, ended := strings.Cut(rest, after)
-	if !found || !ended {
+	_, rest, hasStart := strings.Cut(page, before)
+	text, _, hasEnd := strings.Cut(rest, after)
+	if !hasStart || !hasEnd {
 		t.Fatalf("the page lacks %q: %s", before, page)
 	}
 	return text

@@ -8,58 +8,58 @@ import (
 )
 
 func TestPersonSettlesEntryOfInbox(t *testing.T) {
-	n := &fakeNode{}
-	n.inbox = []*apiv1.InboxEntry{
+	node := &fakeNode{}
+	node.inbox = []*apiv1.InboxEntry{
 		{Id: "rules", What: "rules_changed", State: "new", RulesVersion: 7},
 		{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7", Code: 12, Advice: "deny", Token: &apiv1.AskedToken{Token: []byte{1, 2}}},
 		{Id: "complaint-5a", What: "complaint_waits", State: "taken", By: "Li", Complaint: "5a", DueMs: 1_790_000_000_000}}
-	p := openConsole(t, n, "inbox")
-	page := p.read(200, "inbox?all=no")
+	web := openConsole(t, node, "inbox")
+	page := web.get(200, "inbox?all=no")
 	wantTexts(t, page, "A customer of yours was listed: merchant", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
 	if strings.Index(page, "A complaint about a report waits") > strings.Index(page, "The rules have changed") {
 		t.Error("the entry with the earliest deadline does not come first")
 	}
-	p.send(200, "inbox/subject-1", "state", "done", "listing", "41.7", "action", "hold_funds", "result", "confirmed")
-	if len(n.toldMeasures) != 1 || n.toldMeasures[0] != "41.7 hold_funds confirmed" || len(n.handledEntries) != 1 || n.handledEntries[0].State != "done" || n.handledEntries[0].Result != "confirmed" {
-		t.Errorf("the network got %q, and the node %v", n.toldMeasures, n.handledEntries)
+	web.post(200, "inbox/subject-1", "state", "done", "listing", "41.7", "action", "hold_funds", "result", "confirmed")
+	if len(node.reportedActions) != 1 || node.reportedActions[0] != "41.7 hold_funds confirmed" || len(node.handledEntries) != 1 || node.handledEntries[0].State != "done" || node.handledEntries[0].Result != "confirmed" {
+		t.Errorf("the network got %q, and the node %v", node.reportedActions, node.handledEntries)
 	}
-	wantTexts(t, p.send(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
-	wantTexts(t, p.send(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "watches now: 1")
-	wantTexts(t, p.send(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "watches now: 0")
-	wantTexts(t, p.send(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "watches now: 1", "A customer of yours was listed: 0102/M-7")
-	wantTexts(t, p.read(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
+	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "watches now: 1")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "watches now: 0")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "watches now: 1", "A customer of yours was listed: 0102/M-7")
+	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
 }
 
 // If a colleague has taken an entry, it changes only after a second click. An entry about a
 // complaint that has ended shows the outcome and the listing.
 func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
-	n := &fakeNode{}
-	n.colleague = "Li"
-	n.inbox = []*apiv1.InboxEntry{
+	node := &fakeNode{}
+	node.claimedBy = "Li"
+	node.inbox = []*apiv1.InboxEntry{
 		{Id: "subject-1", What: "subject_cleared", State: "new", Kind: "merchant", Listing: "41.7"},
 		{Id: "complaint-5a", What: "complaint_ended", State: "new", Complaint: "5a", Listing: "43.1", Outcome: "overturned"}}
-	c := startConsole(t, n)
+	c := startConsole(t, node)
 	c.PersonIs("Wang")
-	p := openLink(t, c, "inbox")
-	page := p.read(200, "inbox?all=no&what=notices")
+	web := openLink(t, c, "inbox")
+	page := web.get(200, "inbox?all=no&what=notices")
 	wantTexts(t, page, "43.1", "Ended: ")
-	page += p.read(200, "inbox?all=no")
+	page += web.get(200, "inbox?all=no")
 	if strings.Contains(page, `name="action"`) {
 		t.Error("the page asks for a measure although the listing has ended")
 	}
-	wantTexts(t, p.send(409, "inbox/subject-1", "state", "taken"), "Li has taken the entry", "Do it anyway", `name="anyway" value="yes"`, `name="by" value="Wang"`)
-	p.send(200, "inbox/subject-1", "state", "taken", "by", "Wang", "anyway", "yes")
-	if len(n.handledEntries) != 1 || n.handledEntries[0].By != "Wang" {
-		t.Errorf("the node was told %v", n.handledEntries)
+	wantTexts(t, web.post(409, "inbox/subject-1", "state", "taken"), "Li has taken the entry", "Do it anyway", `name="anyway" value="yes"`, `name="by" value="Wang"`)
+	web.post(200, "inbox/subject-1", "state", "taken", "by", "Wang", "anyway", "yes")
+	if len(node.handledEntries) != 1 || node.handledEntries[0].By != "Wang" {
+		t.Errorf("the node was told %v", node.handledEntries)
 	}
 }
 
 func TestHostileTextsAreEscapedInInbox(t *testing.T) {
-	n := hostileNode()
-	n.inbox = []*apiv1.InboxEntry{fillHostile(&apiv1.InboxEntry{})}
-	p := openConsole(t, n, "")
+	node := hostileNode()
+	node.inbox = []*apiv1.InboxEntry{fillHostile(&apiv1.InboxEntry{})}
+	web := openConsole(t, node, "")
 	for _, page := range []string{"inbox", "inbox?all=no", "inbox.csv"} {
-		text := strings.TrimPrefix(p.read(200, page), "\ufeff")
+		text := strings.TrimPrefix(web.get(200, page), "\ufeff")
 		wantNoControls(t, text)
 		if strings.Contains(text, "<b>") && page != "inbox.csv" || strings.Contains(text, ",=cmd()") {
 			t.Errorf("%s has unescaped markup or formulas from the data:\n%s", page, text)

@@ -71,7 +71,7 @@ func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
 		if order := settled(a) - settled(b); order != 0 || a.State == "done" {
 			return order
 		}
-		return cmp.Or(cmp.Compare(lookDeadline(a, now), lookDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
+		return cmp.Or(cmp.Compare(effectiveDeadline(a, now), effectiveDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
 	})
 }
 
@@ -85,5 +85,5 @@ func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
 	status, _ := nodes(todayWait)
 	tasks.silent = silentNodes(newNodeViews(status.GetRows(), v.now()))
 	c.outages.annotate(tasks.silent)
-	return firstRows(v.hubRows(&tasks)), tasks.count()
+	return mostUrgentRows(v.hubRows(&tasks)), tasks.count()
 }

@@ -11,58 +11,58 @@ import (
 
 // A person settles the entries of one kind without choosing the kind again after each.
 func TestInboxKeepsFilterAfterEntryIsSettled(t *testing.T) {
-	p := openConsole(t, busyNode(time.Now()), "inbox?what=payments_passed")
-	page := p.read(200, "inbox?what=payments_passed")
+	web := openConsole(t, busyNode(time.Now()), "inbox?what=payments_passed")
+	page := web.get(200, "inbox?what=payments_passed")
 	const action = "/inbox/passed?what=payments_passed"
 	wantTexts(t, page, action+`"`, "payments: 12")
-	for _, page := range []string{p.send(200, action[1:], "state", "taken", "by", "Li"), p.send(200, "inbox/passed?all=yes&what=passed", "state", "done")} {
+	for _, page := range []string{web.post(200, action[1:], "state", "taken", "by", "Li"), web.post(200, "inbox/passed?all=yes&what=passed", "state", "done")} {
 		wantTexts(t, page, "/alerts/41.7")
 		if strings.Contains(page, "complaints/5a") {
 			t.Error("the filtered list has entries of other kinds")
 		}
 	}
-	wantTexts(t, p.send(200, "inbox/passed", "state", "taken"), "/alerts/41.7", "complaints/5a")
+	wantTexts(t, web.post(200, "inbox/passed", "state", "taken"), "/alerts/41.7", "complaints/5a")
 }
 
 func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
-	p := openConsole(t, largeNetworkNode(t), "inbox")
-	page := p.read(200, "inbox?all=no")
+	web := openConsole(t, largeNetworkNode(t), "inbox")
+	page := web.get(200, "inbox?all=no")
 	wantInOrder(t, page, `aria-current="true">All 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
-	wantInOrder(t, p.read(200, "inbox?all=no&what=holds&page=10"), `aria-current="true">Hold request 1,000<`, "Page 10 of 10")
-	wantInOrder(t, p.read(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // its last entry was settled
-	wantTexts(t, p.read(400, "inbox?all=no&page=x"), "page: there are pages 1 to 30")
-	wantTexts(t, p.read(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
+	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=10"), `aria-current="true">Hold request 1,000<`, "Page 10 of 10")
+	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // its last entry was settled
+	wantTexts(t, web.get(400, "inbox?all=no&page=x"), "page: there are pages 1 to 30")
+	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
 }
 
 // The menu shows the number of tasks beside the entry that leads to them. Notices count only under
 // Today.
 func TestMenuCountsTasks(t *testing.T) {
-	n := busyNode(time.Now())
-	p := openConsole(t, n, "rules")
-	page := p.read(200, "ask")
+	node := busyNode(time.Now())
+	web := openConsole(t, node, "rules")
+	page := web.get(200, "ask")
 	wantInOrder(t, page, `Today<span class="count">5<`, `Requests<span class="count">3<`)
 	if strings.Count(page, `class="count"`) != 2 {
 		t.Errorf("other menu entries have numbers too: %s", page)
 	}
-	n.inbox = n.inbox[:2]
-	wantTexts(t, p.read(200, "ask"), `Today<span class="count">5<`) // the old number stays for a minute
-	p.send(200, "inbox/complaint", "state", "done")
-	wantTexts(t, p.read(200, "ask?lang=zh-CN"), `今日<span class="count">2<`)
-	wantInOrder(t, openConsole(t, largeNetworkNode(t), "rules").read(200, "ask"), `Today<span class="count">99&#43;<`, `Requests<span class="count">99&#43;<`)
+	node.inbox = node.inbox[:2]
+	wantTexts(t, web.get(200, "ask"), `Today<span class="count">5<`) // the old number stays for a minute
+	web.post(200, "inbox/complaint", "state", "done")
+	wantTexts(t, web.get(200, "ask?lang=zh-CN"), `今日<span class="count">2<`)
+	wantInOrder(t, openConsole(t, largeNetworkNode(t), "rules").get(200, "ask"), `Today<span class="count">99&#43;<`, `Requests<span class="count">99&#43;<`)
 }
 
 // Drafts and silent nodes are tasks of the hub, too, but its inbox has no entries for them.
 func TestHubMenuCountsSignaturesAndSilentNodes(t *testing.T) {
-	n := withRole(t, &fakeNode{}, "hub")
-	n.sets, n.source = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}}}, []byte(hostileRules)
-	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "bank", Role: "down"}}}
-	n.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_waits", State: "new", Complaint: "5a", AtMs: time.Now().UnixMilli()}}
-	newDraft(t, n, &risk.SwitchRule{Version: 1, Rule: "large", Millis: 3_600_000}, "")
-	c := startConsole(t, n)
+	node := withRole(t, &fakeNode{}, "hub")
+	node.sets, node.source = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}}}, []byte(hostileRules)
+	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "bank", Role: "down"}}}
+	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_waits", State: "new", Complaint: "5a", AtMs: time.Now().UnixMilli()}}
+	newDraft(t, node, &risk.SwitchRule{Version: 1, Rule: "large", Millis: 3_600_000}, "")
+	c := startConsole(t, node)
 	c.UseLeaves()
-	p := openLink(t, c, "today")
-	wantInOrder(t, p.read(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All 3, and what was done", "The node of bank does not answer", "It may be restarting", "just now", "Second signature")
-	wantTexts(t, p.read(200, "today"), "A complaint about a report waits for you", ">Decide<")
-	wantInOrder(t, p.read(200, "inbox?all=no"), "The node of bank does not answer", "Second signature", "complaints/5a")
-	wantTexts(t, p.read(200, "rules"), `Today<span class="count">3<`)
+	web := openLink(t, c, "today")
+	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All 3, and what was done", "The node of bank does not answer", "It may be restarting", "just now", "Second signature")
+	wantTexts(t, web.get(200, "today"), "A complaint about a report waits for you", ">Decide<")
+	wantInOrder(t, web.get(200, "inbox?all=no"), "The node of bank does not answer", "Second signature", "complaints/5a")
+	wantTexts(t, web.get(200, "rules"), `Today<span class="count">3<`)
 }

@@ -7,34 +7,34 @@ import (
 )
 
 func TestMerchantIsWatchedUntilItPassesItsInspection(t *testing.T) {
-	member, _ := realNodes(t)
-	p := openConsole(t, member, "inspections")
-	wantTexts(t, p.sendFile(400, "inspections", "", nil, "result", "failed"), "“A file with the columns merchant, result, next and note” is missing")
-	wantTexts(t, p.sendFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed"), "next: is missing")
-	wantTexts(t, p.sendFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", "2099-01-15"), "next: is more than five years away")
+	member, _ := startRealNodes(t)
+	web := openConsole(t, member, "inspections")
+	wantTexts(t, web.postFile(400, "inspections", "", nil, "result", "failed"), "“A file with the columns merchant, result, next and note” is missing")
+	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed"), "next: is missing")
+	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", "2099-01-15"), "next: is more than five years away")
 	next := dateInAMonth()
-	wantTexts(t, p.sendFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", next), "On the watch list now: 1.")
-	wantTexts(t, p.sendFile(400, "inspections", "r.csv", []byte("merchant,when\n0102/4711,today\n")), "columns merchant, result, next and note")
+	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", next), "On the watch list now: 1.")
+	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("merchant,when\n0102/4711,today\n")), "columns merchant, result, next and note")
 	file := func(passed, failed string) []byte {
 		return []byte("商户号,巡检结果,下次巡检日期,巡检日期\n0102/4712,合格,," + passed + "\n0102/4711,合格,," + passed + "\n0102/4712,不合格," + next + "," + failed + "\n")
 	}
-	wantTexts(t, p.sendFile(200, "inspections", "r.csv", file("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", file("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
 	today := time.Now().Format(time.DateOnly)
-	wantTexts(t, p.sendFile(200, "inspections", "r.csv", file(today, "2025-10-14")), "On the watch list now: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
-	wantTexts(t, p.sendFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date: 1.")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", file(today, "2025-10-14")), "On the watch list now: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date: 1.")
 }
 
-// The page shows only the first faults of a bad file, and says how the file was understood.
+// The page shows only the first errors of a bad file, and explains how the file was parsed.
 func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "inspections")
-	page := p.sendFile(200, "inspections", "r.csv", []byte("店铺,merchant,result\n"+strings.Repeat("1,0102/1,better\n", 5000)))
+	web := openConsole(t, &fakeNode{}, "inspections")
+	page := web.postFile(200, "inspections", "r.csv", []byte("店铺,merchant,result\n"+strings.Repeat("1,0102/1,better\n", 5000)))
 	wantTexts(t, page, "Rejected: 5000.", "More lines with errors: 4900", "Columns that are not used: 店铺")
 	if shown := strings.Count(page, "is no result"); shown != 100 {
-		t.Errorf("%d faults are shown", shown)
+		t.Errorf("got %d errors on the page, want 100", shown)
 	}
-	page = p.sendFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")
+	page = web.postFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")
 	wantTexts(t, page, "understood as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
-	wantTexts(t, p.sendFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "name them under")
+	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "name them under")
 }
 
 func dateInAMonth() string { return time.Now().AddDate(0, 1, 0).Format(time.DateOnly) }

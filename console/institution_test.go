@@ -6,9 +6,9 @@ import (
 )
 
 func TestInstitutionWithoutNodeIsNotTested(t *testing.T) {
-	n, _ := hostileHub(t)
-	n.institutions[0].Errors = 4
-	page := openConsole(t, n, "institutions").read(200, "institutions/"+otherReporter)
+	node, _ := hostileHub(t)
+	node.institutions[0].Errors = 4
+	page := openConsole(t, node, "institutions").get(200, "institutions/"+otherReporter)
 	if wantTexts(t, page, "node is not known", "An error counts"); strings.Contains(page, `id="run"`) || strings.Contains(page, "move?to=shadow") {
 		t.Errorf("the page offers to test a node that does not exist: %s", page)
 	}

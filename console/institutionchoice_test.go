@@ -11,56 +11,56 @@ import (
 
 var holdRequestFields = []string{"order", "W-9", "code", "12", "currency", "CNY", "amount", "1"}
 
-// In a large network, a person types a part of an institution's name.
+// In a large network, the user types part of an institution's name instead of using a list.
 func TestPartnerIsChosenByPartOfName(t *testing.T) {
-	n := largeNetworkNode(t)
-	p := openConsole(t, n, "holds/ask")
+	node := largeNetworkNode(t)
+	web := openConsole(t, node, "holds/ask")
 	for _, page := range []string{"holds", "holds/ask", "holds/partners", "warnings", "warnings/send"} {
-		text := p.read(200, page)
+		text := web.get(200, page)
 		wantTexts(t, text, `list="partner-names"`, `<option value="`+bankName(7)+`">4807 · RURAL BANK 7</option>`)
 		if strings.Contains(text, `<select id="partner"`) {
-			t.Errorf("%s: lists all partners", page)
+			t.Errorf("%s: got a drop-down list, want a text input", page)
 		}
 	}
 	for _, typed := range []string{bankName(7), string([]rune(bankName(7))[:2]), "4807", " rural bank 7 ", "ＲＵＲＡＬ　ＢＡＮＫ　７"} {
-		wantTexts(t, p.send(200, "holds/ask", append(holdRequestFields, "partner", typed)...), bankName(7)+" is asked to hold")
+		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", typed)...), bankName(7)+" is asked to hold")
 	}
-	for _, c := range []struct{ typed, english, chinese string }{
+	for _, tc := range []struct{ typed, english, chinese string }{
 		{"nobody", "“Partner”: no institution has &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},
 		{"农村", "“Partner”: 170 institutions have &#34;农村&#34; in their name; say which one, such as &#34;" + bankName(0), "有 170 家机构的名称包含“农村”，请写明是哪一家"},
 	} {
 		for _, form := range []string{"holds/ask", "warnings/send", "holds/partners"} {
-			page := p.send(400, form, append(holdRequestFields, "orders", "A-1", "hours", "3", "partner", c.typed)...)
-			wantTexts(t, page, c.english, `value="`+c.typed+`"`)
+			page := web.post(400, form, append(holdRequestFields, "orders", "A-1", "hours", "3", "partner", tc.typed)...)
+			wantTexts(t, page, tc.english, `value="`+tc.typed+`"`)
 			if strings.Count(page, `role="alert"`) != 1 {
 				t.Errorf("%s: the page does not have exactly one error: %s", form, page)
 			}
 		}
 		for _, list := range []string{"holds", "warnings"} {
-			wantTexts(t, p.read(400, list+"?partner="+c.typed), c.english)
+			wantTexts(t, web.get(400, list+"?partner="+tc.typed), tc.english)
 		}
-		wantTexts(t, p.read(400, "holds?lang=zh-CN&partner="+c.typed), c.chinese)
-		p.read(200, "holds?lang=en")
+		wantTexts(t, web.get(400, "holds?lang=zh-CN&partner="+tc.typed), tc.chinese)
+		web.get(200, "holds?lang=en")
 	}
-	if len(n.requests) > 0 {
-		t.Errorf("the node got the requests %v", n.requests)
+	if len(node.requests) > 0 {
+		t.Errorf("got requests %v, want none", node.requests)
 	}
-	p.read(200, "holds?partner="+string([]rune(bankName(9))[:2]))
-	if n.holdFilter.Partner != bankName(9) {
-		t.Errorf("the node was asked for holds of %q", n.holdFilter.Partner)
+	web.get(200, "holds?partner="+string([]rune(bankName(9))[:2]))
+	if node.holdFilter.Partner != bankName(9) {
+		t.Errorf("holds were filtered by the wrong partner %q", node.holdFilter.Partner)
 	}
 }
 
-// The auditor finds an institution by its name in either language. An institution without a known
-// name is found by its letter, such as "institution A".
+// The auditor can find an institution by its name in either language. An unnamed institution is
+// found by its letter, such as "institution A".
 func TestLedgerIsSearchedByNameOfInstitution(t *testing.T) {
 	console.UseAuditLedger(t, &fakeLedger{lines: []*audit.Line{newLine(0, "listings", audit.Phrase{})}})
-	p := openLink(t, largeNetworkDesk(t, "auditor", func(n *fakeNode) {
-		n.institutions = append(n.institutions, &apiv1.Institution{Reporter: otherReporter, Role: "member", Stage: "live"}) // admitted first, so its letter is A
+	web := openLink(t, startLargeNetworkConsole(t, "auditor", func(node *fakeNode) {
+		node.institutions = append(node.institutions, &apiv1.Institution{Reporter: otherReporter, Role: "member", Stage: "live"}) // admitted first, so its letter is A
 	}), "")
-	wantTexts(t, p.read(200, "ledger?institution="+reporterOf(7).String()), `value="`+bankName(7)+`"`)
+	wantTexts(t, web.get(200, "ledger?institution="+bankReporterID(7).String()), `value="`+bankName(7)+`"`)
 	for typed, name := range map[string]string{"4807": bankName(7), "机构 A": "institution A", "institution a": "institution A", otherReporter: "institution A"} {
-		wantTexts(t, p.read(200, "ledger?institution="+strings.ReplaceAll(typed, " ", "+")), `name="institution" value="`+name+`"`)
+		wantTexts(t, web.get(200, "ledger?institution="+strings.ReplaceAll(typed, " ", "+")), `name="institution" value="`+name+`"`)
 	}
-	wantTexts(t, p.read(400, "ledger?institution=nobody&listing=x"), "“Institution”: no institution has", "“Listing”: ", `value="nobody"`)
+	wantTexts(t, web.get(400, "ledger?institution=nobody&listing=x"), "“Institution”: no institution has", "“Listing”: ", `value="nobody"`)
 }

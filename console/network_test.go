@@ -16,23 +16,23 @@ import (
 func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 	inAYear, inThreeDays := time.Now().AddDate(1, 0, 0).UnixMilli(), time.Now().AddDate(0, 0, 3).UnixMilli()
 	healthyNode := &apiv1.StatusRow{Name: "n1", Institution: "hub", Role: "leader", Size: 41, Root: []byte{0xab, 0xcd}, AgeMs: 12, CertificateExpiresAtMs: inAYear}
-	for _, c := range []struct {
+	for _, tc := range []struct {
 		name, stage, want string
 		row               *apiv1.StatusRow
 	}{
 		{"no problem", "live", "All nodes answer", healthyNode},
 		{"a node that is down", "live", "n2 (acme) does not answer", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
 		{"a node with old data", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 31_000}},
-		{"a node whose data never was complete", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 1<<63 - 1}},
-		{"a certificate that ends", "live", "The certificate of n2 (acme) ends at", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", CertificateExpiresAtMs: inThreeDays}},
+		{"a node that was never up to date", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 1<<63 - 1}},
+		{"an expiring certificate", "live", "The certificate of n2 (acme) ends at", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", CertificateExpiresAtMs: inThreeDays}},
 		{"an alarm", "live", "n2 (acme): the disk hangs", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Alarms: []string{"the disk hangs"}}},
 		{"an institution that is not live", "shadow", "Your institution is not live (shadow)", healthyNode},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			n := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{healthyNode, c.row}}, institution: &apiv1.Institution{Stage: c.stage}}, profile: client.Profile{Reporter: "1"}}
-			page := openConsole(t, n, "network").read(200, "network")
-			wantTexts(t, page, c.want, "abcd")
-			if c.name != "no problem" && strings.Contains(page, "All nodes answer") {
+		t.Run(tc.name, func(t *testing.T) {
+			node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{healthyNode, tc.row}}, institution: &apiv1.Institution{Stage: tc.stage}}, profile: client.Profile{Reporter: "1"}}
+			page := openConsole(t, node, "network").get(200, "network")
+			wantTexts(t, page, tc.want, "abcd")
+			if tc.name != "no problem" && strings.Contains(page, "All nodes answer") {
 				t.Error("the page also says that all nodes answer")
 			}
 		})
@@ -40,35 +40,35 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 }
 
 func TestUnreachableNetworkShowsError(t *testing.T) {
-	n := &fakeNode{fakeAuditData: fakeAuditData{statusError: &client.CallError{Address: "127.0.0.1:1", Status: status.New(codes.Unavailable, "going down")}}}
-	p := openConsole(t, n, "")
-	wantTexts(t, p.read(502, "network?lang=zh-CN"), "节点暂时无法应答", "127.0.0.1:1 cannot answer")
+	node := &fakeNode{fakeAuditData: fakeAuditData{statusError: &client.CallError{Address: "127.0.0.1:1", Status: status.New(codes.Unavailable, "going down")}}}
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(502, "network?lang=zh-CN"), "节点暂时无法应答", "127.0.0.1:1 cannot answer")
 }
 
 func TestSilentNodeKeepsItsLastValues(t *testing.T) {
 	row := &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Size: 41, Root: []byte{0xab, 0xcd}, CertificateExpiresAtMs: time.Now().AddDate(1, 0, 0).UnixMilli()}
-	n := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}}}
-	p := openConsole(t, n, "network")
-	wantInOrder(t, p.read(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)")
-	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
-	wantInOrder(t, p.read(200, "network"), "n2 (acme) does not answer, since ", "values of its last answer", "abcd", "Certificate of n2 (acme)")
-	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}
-	wantInOrder(t, p.read(200, "network"), "All nodes answer", "Nodes that did not answer earlier", "n2 (acme) did not answer from ", " to ")
+	node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}}}
+	web := openConsole(t, node, "network")
+	wantInOrder(t, web.get(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)")
+	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
+	wantInOrder(t, web.get(200, "network"), "n2 (acme) does not answer, since ", "values of its last answer", "abcd", "Certificate of n2 (acme)")
+	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}
+	wantInOrder(t, web.get(200, "network"), "All nodes answer", "Nodes that did not answer earlier", "n2 (acme) did not answer from ", " to ")
 }
 
-func TestRuleThatIsOffIsNoProblemOfNodes(t *testing.T) {
+func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
 	until := time.Now().Add(time.Hour)
 	alarms := []string{"the hub has turned rule large off until " + apiv1.Moment(until.UnixMilli()) + ": checks ignore it. To turn it on earlier, run `risknet rules off large --end`"}
-	n := withRole(t, &fakeNode{}, "hub")
-	n.sets, n.institution = &apiv1.RuleSetsResponse{}, &apiv1.Institution{Stage: "live"}
-	n.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Role: "leader", Alarms: alarms}, {Name: "n2", Role: "voter", Alarms: alarms}}}
-	c := startConsole(t, n)
+	node := withRole(t, &fakeNode{}, "hub")
+	node.sets, node.institution = &apiv1.RuleSetsResponse{}, &apiv1.Institution{Stage: "live"}
+	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Role: "leader", Alarms: alarms}, {Name: "n2", Role: "voter", Alarms: alarms}}}
+	c := startConsole(t, node)
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
-	p := openLink(t, c, "today")
-	for _, page := range []string{p.readWhole("today"), p.read(200, "network")} {
+	web := openLink(t, c, "today")
+	for _, page := range []string{web.getLoaded("today"), web.get(200, "network")} {
 		wantTexts(t, page, "All nodes answer", until.Format("15:04")+`. <a href="`)
 		if strings.Count(page, "The hub has turned rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
-			t.Errorf("the page does not name the rule once, or has a command: %s", page)
+			t.Errorf("want the rule mentioned once and no shell command, got: %s", page)
 		}
 	}
 }

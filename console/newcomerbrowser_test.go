@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newcomer makes a key for an institution that applies. It returns the files of the key and of its
-// public half.
-func (office *hubOffice) newcomer() (key, public string) {
+// newApplicantKey creates an applicant's signing key and returns the paths of the private and
+// public key files.
+func (office *hubOffice) newApplicantKey() (key, public string) {
 	office.t.Helper()
 	key = filepath.Join(office.t.TempDir(), "reports.key")
 	if _, err := client.NewSigningKey(key); err != nil {
@@ -23,8 +23,8 @@ func (office *hubOffice) newcomer() (key, public string) {
 	return key, key + ".pub"
 }
 
-// applicantSigns signs the application in a file, as the applicant does.
-func (office *hubOffice) applicantSigns(file, key, name string) (reporter string) {
+// signAsApplicant signs the application file in place, on behalf of the applicant.
+func (office *hubOffice) signAsApplicant(file, key, name string) (reporter string) {
 	office.t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -50,8 +50,7 @@ func (office *hubOffice) applicantSigns(file, key, name string) (reporter string
 	return application.Reporter
 }
 
-// setReporter writes the new reporting id into the configuration of member-1's node, and restarts
-// the node.
+// setReporter adds the reporter id to the configuration of member-1's node and restarts the node.
 func (office *hubOffice) setReporter(reporter string) {
 	office.t.Helper()
 	office.network.mu.Lock()

@@ -10,11 +10,11 @@ import (
 
 // waitForText reads a page again and again until it has a text, which the other institution's node
 // has to send first.
-func (p *webClient) waitForText(page, text string) string {
-	p.t.Helper()
+func (web *webClient) waitForText(page, text string) string {
+	web.t.Helper()
 	got := ""
-	await.Condition(p.t, page+" has "+text, func() bool {
-		got = p.read(200, page)
+	await.Condition(web.t, page+" has "+text, func() bool {
+		got = web.get(200, page)
 		return strings.Contains(got, text)
 	})
 	return got
@@ -34,46 +34,46 @@ func TestHoldIsAskedForAllowedAndReleased(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
 	request := []string{"partner", "member-2", "order", "A-1", "amount", "1,250.50", "currency", "CNY", "code", "12", "words", "the payer was deceived", "hours", "24"}
-	wantTexts(t, wallet.send(200, "holds/ask", request...), "member-2 is asked to hold 1,250.50 CNY of order A-1")
-	page := wallet.send(200, "holds/ask", append(request, "do", "send")...)
+	wantTexts(t, wallet.post(200, "holds/ask", request...), "member-2 is asked to hold 1,250.50 CNY of order A-1")
+	page := wallet.post(200, "holds/ask", append(request, "do", "send")...)
 	wantTexts(t, page, "Waits for an answer", "It is not needed any more")
 	hold := "holds/" + findID(t, page, "<code>")
-	wantTexts(t, wallet.send(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
+	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
 
 	wantTexts(t, acquirer.waitForText("holds", "A-1"), "wait for a decision here: 1", "1,250.50 CNY")
 	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner asks for a hold"), "/"+hold)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
-	wantTexts(t, acquirer.send(400, hold, confirmation...), "nobody has allowed this hold", "Allow it")
-	wantTexts(t, acquirer.send(200, hold, "act", "allow"), "Allowed: hold the money, then confirm it")
-	wantTexts(t, acquirer.send(200, hold, confirmation...), "A part of the money is held", "1,000.00 CNY", "It is released")
-	wantTexts(t, acquirer.read(200, hold+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
+	wantTexts(t, acquirer.post(400, hold, confirmation...), "nobody has allowed this hold", "Allow it")
+	wantTexts(t, acquirer.post(200, hold, "act", "allow"), "Allowed: hold the money, then confirm it")
+	wantTexts(t, acquirer.post(200, hold, confirmation...), "A part of the money is held", "1,000.00 CNY", "It is released")
+	wantTexts(t, acquirer.get(200, hold+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
 
 	wantTexts(t, wallet.waitForText(hold, "A part of the money is held"), "holds the money")
 	until := time.Now().AddDate(0, 1, 0).Format(time.DateOnly)
-	wantTexts(t, wallet.send(200, hold, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
+	wantTexts(t, wallet.post(200, hold, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
 	wantTexts(t, acquirer.waitForText(hold, "Jing No. 7"), "Decide whether it is held until", "Refuse the later end")
-	wantTexts(t, acquirer.send(200, hold, "act", "refused", "refused-words", "send the document"), "send the document")
-	wantTexts(t, acquirer.send(200, hold, "act", "released", "released-reason", "delivered"), "the goods were delivered")
+	wantTexts(t, acquirer.post(200, hold, "act", "refused", "refused-words", "send the document"), "send the document")
+	wantTexts(t, acquirer.post(200, hold, "act", "released", "released-reason", "delivered"), "the goods were delivered")
 	wallet.waitForText(hold, "the goods were delivered")
 	wantTexts(t, wallet.waitForText("inbox?all=no", "A hold that you have asked for has ended"), "Released to the merchant")
-	wantTexts(t, wallet.read(200, "holds/partners.csv"), "member-2,Requests to partners,1,0,0,1,0")
+	wantTexts(t, wallet.get(200, "holds/partners.csv"), "member-2,Requests to partners,1,0,0,1,0")
 }
 
 func TestWarningIsSentSeenAndSettled(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
-	wantTexts(t, wallet.send(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "named twice")
-	page := wallet.send(200, "warnings/send", "partner", "member-2", "orders", "B-1\nB-2", "code", "12", "words", "one device paid both")
+	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "named twice")
+	page := wallet.post(200, "warnings/send", "partner", "member-2", "orders", "B-1\nB-2", "code", "12", "words", "one device paid both")
 	warning := "warnings/" + findID(t, page, "<code>")
 	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "wait for your answer: 1")
-	acquirer.send(200, warning, "act", "seen")
+	acquirer.post(200, warning, "act", "seen")
 	wallet.waitForText(warning, "Somebody examines it")
-	wantTexts(t, acquirer.send(200, warning, "result", "3", "words", "the merchant is closed"), "Settled: something was done")
+	wantTexts(t, acquirer.post(200, warning, "result", "3", "words", "the merchant is closed"), "Settled: something was done")
 	wantTexts(t, wallet.waitForText(warning, "Settled: something was done"), "the merchant is closed")
 	wallet.waitForText("inbox?all=no", "Your warning was answered")
-	wantTexts(t, acquirer.read(200, "inbox?all=yes"), "A partner warns of orders")
+	wantTexts(t, acquirer.get(200, "inbox?all=yes"), "A partner warns of orders")
 
-	wantTexts(t, acquirer.send(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "500", "hours", "24"), "500.00 CNY", "End automatic approval")
-	acquirer.send(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "0")
-	wantTexts(t, acquirer.read(200, "holds/partners"), "A person decides about each request.")
+	wantTexts(t, acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "500", "hours", "24"), "500.00 CNY", "End automatic approval")
+	acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "0")
+	wantTexts(t, acquirer.get(200, "holds/partners"), "A person decides about each request.")
 }

@@ -8,31 +8,31 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestListOfPaymentsSaysHowManyWereStopped(t *testing.T) {
+func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	now := time.Now()
 	midnight := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.Local)
 	month := midnight.AddDate(0, 0, 1-midnight.Day())
-	n := busyNode(now)
-	n.counts = &apiv1.CountPaymentsResponse{SinceMs: month.AddDate(0, -2, 0).UnixMilli(), Hours: []*apiv1.PaymentHour{
+	node := busyNode(now)
+	node.counts = &apiv1.CountPaymentsResponse{SinceMs: month.AddDate(0, -2, 0).UnixMilli(), Hours: []*apiv1.PaymentHour{
 		{AtMs: month.AddDate(0, -1, 0).UnixMilli(), Allow: 7000, Deny: 1234}, {AtMs: midnight.AddDate(0, 0, -1).UnixMilli(), Allow: 50, Deny: 7}, {AtMs: midnight.UnixMilli(), Deny: 3}}}
-	p := openConsole(t, n, "inbox")
-	wantTexts(t, p.readWhole("inbox"), `/decisions">Yesterday and by month</a>`)
-	page := p.read(200, "decisions")
+	web := openConsole(t, node, "inbox")
+	wantTexts(t, web.getLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
+	page := web.get(200, "decisions")
 	wantInOrder(t, page, "Stopped or verified yesterday</dt><dd>7</dd>", "of 57 checked payments", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
 	if midnight.Day() > 1 {
 		wantInOrder(t, page, " so far</dt><dd>10</dd>", "<dd>1,234</dd>", "of 8,234 checked payments")
 	}
-	wantTexts(t, p.read(200, "decisions?lang=zh-CN"), "昨日拦截或核身", month.Format("1 月")+"截至目前")
-	if strings.Contains(p.read(200, "decisions?advice=deny"), "昨日拦截或核身") {
-		t.Error("a filtered list has the totals of all payments")
+	wantTexts(t, web.get(200, "decisions?lang=zh-CN"), "昨日拦截或核身", month.Format("1 月")+"截至目前")
+	if strings.Contains(web.get(200, "decisions?advice=deny"), "昨日拦截或核身") {
+		t.Error("filtered list shows the unfiltered totals")
 	}
 }
 
-// A month before the first count is not a month without payments.
+// A month before counting began must show as "not counted" rather than as zero.
 func TestMonthBeforeFirstCountHasNoTotal(t *testing.T) {
 	now := time.Now()
-	n := busyNode(now)
-	n.counts = &apiv1.CountPaymentsResponse{SinceMs: now.Add(-time.Minute).UnixMilli(), Hours: []*apiv1.PaymentHour{{AtMs: now.Truncate(time.Hour).UnixMilli(), Deny: 3}}}
-	page := openConsole(t, n, "").read(200, "decisions")
+	node := busyNode(now)
+	node.counts = &apiv1.CountPaymentsResponse{SinceMs: now.Add(-time.Minute).UnixMilli(), Hours: []*apiv1.PaymentHour{{AtMs: now.Truncate(time.Hour).UnixMilli(), Deny: 3}}}
+	page := openConsole(t, node, "").get(200, "decisions")
 	wantInOrder(t, page, "Stopped or verified yesterday</dt><dd>–</dd>", "not counted; the first count is of", " so far</dt><dd>3</dd>", "<dd>–</dd>", "not counted")
 }

@@ -6,18 +6,17 @@ import (
 	"testing"
 )
 
-// Phone numbers and other numbers of persons are masked before a text is sent. A preview has to
-// show the masked text.
-func TestPreviewsShowNumbersOfPersonsAsTheyAreSent(t *testing.T) {
+// Personal numbers are masked before a text is sent, so previews must show the masked text.
+func TestPreviewsMaskPersonalNumbers(t *testing.T) {
 	const entered, masked = "call 13800138000", "call 13*******00"
-	in, err := readHoldRequest(url.Values{"partner": {"member-2"}, "order": {"A-1"}, "amount": {"5"}, "currency": {"CNY"}, "code": {"12"}, "note": {entered}})
+	request, err := readHoldRequest(url.Values{"partner": {"member-2"}, "order": {"A-1"}, "amount": {"5"}, "currency": {"CNY"}, "code": {"12"}, "note": {entered}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if texts := (locale{}).requestSummary(in); !slices.Contains(texts, "Words for the partner: "+masked) {
-		t.Errorf("a hold: %q", texts)
+	if texts := (locale{}).requestSummary(request); !slices.Contains(texts, "Words for the partner: "+masked) {
+		t.Errorf("hold preview = %q, want the masked note", texts)
 	}
-	if words, err := readNoteAndPapers(url.Values{"note": {entered}}); err != nil || words.Text != masked {
-		t.Errorf("a complaint: %q (%v)", words.Text, err)
+	if message, err := readNoteAndPapers(url.Values{"note": {entered}}); err != nil || message.Text != masked {
+		t.Errorf("complaint note = %q, %v; want it masked", message.Text, err)
 	}
 }

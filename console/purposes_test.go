@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A member's program has an open stream to its node. It must get a refusal, and neither an answer from the hub's node
-// nor the advice for unanswered checks.
-func TestTwoPersonsEndAPurposeOfARunningProgram(t *testing.T) {
+// The hub revokes a purpose while a member's client has an open stream. The client must get an
+// error. It must neither fail over to the hub's node nor fall back to its default advice.
+func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	office := newOffice(t)
 	member, err := office.network.Client("member-1", "")
 	if err != nil {
@@ -43,39 +43,39 @@ func TestTwoPersonsEndAPurposeOfARunningProgram(t *testing.T) {
 	}
 
 	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
-	institution := "institutions/" + member.Profile().Reporter
-	wantTexts(t, ann.read(200, institution), institution+"/purposes")
-	if page := ann.read(200, institution+"/purposes"); strings.Count(page, " checked>") != 4 || strings.Contains(page, `id="go"`) {
-		t.Errorf("the form must have the present purposes, and nothing to sign: %s", page)
+	institutionPath := "institutions/" + member.Profile().Reporter
+	wantTexts(t, ann.get(200, institutionPath), institutionPath+"/purposes")
+	if page := ann.get(200, institutionPath+"/purposes"); strings.Count(page, " checked>") != 4 || strings.Contains(page, `id="go"`) {
+		t.Errorf("want the current purposes ticked and no sign button, got: %s", page)
 	}
-	wantTexts(t, ann.send(400, institution+"/purposes", "comment", ""), "at least one must remain")
-	wantTexts(t, ann.read(200, institution+"/purposes?purposes=aml"), "its payment systems get no more answers")
-	wantTexts(t, signOrder(t, ann, institution+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
-	draft := "drafts/" + between(t, bea.read(200, "drafts"), `/drafts/`, `"`)
-	page := bea.read(200, draft)
+	wantTexts(t, ann.post(400, institutionPath+"/purposes", "comment", ""), "at least one must remain")
+	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "its payment systems get no more answers")
+	wantTexts(t, signOrder(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
+	draft := "drafts/" + between(t, bea.get(200, "drafts"), `/drafts/`, `"`)
+	page := bea.get(200, draft)
 	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")
-	wantTexts(t, bea.send(200, draft, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, bea.post(200, draft, "do", "both", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 
 	await.Condition(t, "the refusal of the purpose", func() bool { return status.Code(check("aml")) == codes.PermissionDenied })
 	if err := check("onboarding"); err != nil {
-		t.Errorf("a purpose that remains: %v", err)
+		t.Errorf("check with a permitted purpose: %v", err)
 	}
 	ann.waitForText("today", "member-1 may use the data for: ")
 	ann.waitForText("today?lang=zh-CN", "数据用途已变更为准入审核、交易筛查")
 }
 
 func TestHoldRequestWarnsOfASuspendedPartner(t *testing.T) {
-	n := acquirerNode()
-	n.partners = []*apiv1.Partner{{Institution: "wallet", Departure: "suspended"}, {Institution: "bank"}}
-	n.inbox = []*apiv1.InboxEntry{{Id: "partner-wallet", What: "partner_suspended", State: "new", Partner: "wallet"}}
-	p := openConsole(t, n, "")
+	node := acquirerNode()
+	node.partners = []*apiv1.Partner{{Institution: "wallet", Departure: "suspended"}, {Institution: "bank"}}
+	node.inbox = []*apiv1.InboxEntry{{Id: "partner-wallet", What: "partner_suspended", State: "new", Partner: "wallet"}}
+	web := openConsole(t, node, "")
 	const warning = "the hub has suspended wallet, which might not answer"
 	for partner, want := range map[string]bool{"wallet": true, "bank": false} {
-		page := p.send(200, "holds/ask", "partner", partner, "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12")
+		page := web.post(200, "holds/ask", "partner", partner, "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12")
 		if wantTexts(t, page, "Send the request"); strings.Contains(page, warning) != want {
-			t.Errorf("the request to %s: %s", partner, page)
+			t.Errorf("partner %s: want a warning only if it is suspended, got: %s", partner, page)
 		}
 	}
-	wantTexts(t, p.read(200, "inbox?all=no"), warning, "holds?partner=wallet")
-	wantTexts(t, p.read(200, "inbox?all=no&lang=zh-CN"), "合作机构已被暂停", "wallet 已被清算机构暂停")
+	wantTexts(t, web.get(200, "inbox?all=no"), warning, "holds?partner=wallet")
+	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "合作机构已被暂停", "wallet 已被清算机构暂停")
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// badMerchant is a merchant that the hub has listed in each real network.
+// badMerchant is the merchant that reportBadMerchant lists.
 const badMerchant = "0102/M-100"
 
-// realNodes starts a network of two nodes in which badMerchant is listed. It returns a client of a
-// member and a client of the auditor, for their consoles.
-func realNodes(t *testing.T) (member, auditor *client.Client) {
+// startRealNodes starts a two-node network in which badMerchant is listed. It returns clients for a
+// member and for the auditor.
+func startRealNodes(t *testing.T) (member, auditor *client.Client) {
 	t.Helper()
 	network := newNetwork(t, 2).Local
 	size, err := reportBadMerchant(t, network)
@@ -42,7 +42,7 @@ func realNodes(t *testing.T) (member, auditor *client.Client) {
 	return member, auditor
 }
 
-// reportBadMerchant lists badMerchant. It returns the size of the ledger with the listing.
+// reportBadMerchant lists badMerchant on behalf of the hub, and returns the resulting ledger size.
 func reportBadMerchant(t *testing.T, network *testnet.Local) (uint64, error) {
 	c, err := network.Client("hub", "")
 	if err != nil {
@@ -71,24 +71,24 @@ func reportBadMerchant(t *testing.T, network *testnet.Local) (uint64, error) {
 }
 
 func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
-	member, auditor := realNodes(t)
-	p := openConsole(t, member, "")
-	page := p.send(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
+	member, auditor := startRealNodes(t)
+	web := openConsole(t, member, "")
+	page := web.post(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent origins: 1")
 
-	page = p.send(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")
+	page = web.post(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")
 	wantTexts(t, page, "99.50 CNY", "payee-black-grave")
 	_, rest, _ := strings.Cut(page, `<td><a href="`)
 	link, _, _ := strings.Cut(rest, `"`)
 	_, link, _ = strings.Cut(link, "decisions/")
 
-	wantTexts(t, p.read(200, "decisions/"+link), "payee.black &amp;&amp; payee.level == 1", "black, codes [12]", "No outcome was noted yet")
-	wantTexts(t, p.send(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")
-	wantTexts(t, p.read(200, "decisions?outcome=confirmed_fraud"), "T-1")
-	wantTexts(t, p.read(200, "network"), "All nodes answer", "member-1")
-	wantTexts(t, p.read(200, "rules?hits=24h"), "Rule set 1, in force", "2 were looked at", "<td>payee-black-grave<small")
+	wantTexts(t, web.get(200, "decisions/"+link), "payee.black &amp;&amp; payee.level == 1", "black, codes [12]", "No outcome was noted yet")
+	wantTexts(t, web.post(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")
+	wantTexts(t, web.get(200, "decisions?outcome=confirmed_fraud"), "T-1")
+	wantTexts(t, web.get(200, "network"), "All nodes answer", "member-1")
+	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "2 were looked at", "<td>payee-black-grave<small")
 
-	if page := openConsole(t, auditor, "").read(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes answer") {
-		t.Errorf("an auditor, who has no payments, gets %s", page)
+	if page := openConsole(t, auditor, "").get(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes answer") {
+		t.Errorf("want the auditor's network page without a Decisions menu, got: %s", page)
 	}
 }

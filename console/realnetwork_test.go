@@ -14,12 +14,12 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// testNetwork has real nodes. Before one of its consoles answers a request, it waits until all
-// nodes have the same entries. So each person sees the effects of all earlier requests.
+// testNetwork is a network of real nodes. Its consoles wait for all nodes to catch up before
+// handling a request, so every request sees the effects of all earlier ones.
 type testNetwork struct {
 	*testnet.Local
 	t  *testing.T
-	mu sync.Mutex // locked while a node is stopped and started again
+	mu sync.Mutex // held while a node restarts
 }
 
 func newNetwork(t *testing.T, nodes int) *testNetwork {
@@ -38,29 +38,29 @@ func newNetwork(t *testing.T, nodes int) *testNetwork {
 	return &testNetwork{Local: network, t: t}
 }
 
-// serve starts a console with its profile in a directory.
+// serve starts a console whose profile is in directory.
 func (n *testNetwork) serve(node console.Node, directory string) *console.Console {
 	n.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return startOnListener(n.t, node, directory, waitingListener{listener, n.awaitEqual})
+	return startOnListener(n.t, node, directory, hookListener{listener, n.awaitSync})
 }
 
-// awaitEqual waits until all nodes have the newest entry that any of them has.
-func (n *testNetwork) awaitEqual() {
+// awaitSync waits until all nodes have caught up with the longest ledger.
+func (n *testNetwork) awaitSync() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	var newest uint64
+	var maxSize uint64
 	for _, planned := range n.Plan.Nodes {
-		newest = max(newest, n.Node(planned.Name).Head().Size)
+		maxSize = max(maxSize, n.Node(planned.Name).Head().Size)
 	}
-	ends := time.Now().Add(await.Patience)
+	deadline := time.Now().Add(await.Patience)
 	for _, planned := range n.Plan.Nodes {
-		for n.Node(planned.Name).Head().Size < newest {
-			if time.Now().After(ends) {
-				n.t.Errorf("%s has not reached size %d", planned.Name, newest)
+		for n.Node(planned.Name).Head().Size < maxSize {
+			if time.Now().After(deadline) {
+				n.t.Errorf("%s has not reached size %d", planned.Name, maxSize)
 				return
 			}
 			time.Sleep(time.Millisecond)
@@ -68,24 +68,23 @@ func (n *testNetwork) awaitEqual() {
 	}
 }
 
-// waitingListener accepts connections that call the function onRead whenever they have received
-// data from a browser.
-type waitingListener struct {
+// hookListener accepts connections that call onRead after each read that returns data.
+type hookListener struct {
 	net.Listener
 	onRead func()
 }
 
-func (l waitingListener) Accept() (net.Conn, error) {
+func (l hookListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	return waitingConn{c, l.onRead}, err
+	return hookConn{c, l.onRead}, err
 }
 
-type waitingConn struct {
+type hookConn struct {
 	net.Conn
 	onRead func()
 }
 
-func (c waitingConn) Read(b []byte) (int, error) {
+func (c hookConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
 		c.onRead()

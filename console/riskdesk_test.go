@@ -16,33 +16,33 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeRiskData has the answers of a [fakeNode] to the pages of a risk officer, and records
+// fakeRiskData holds a [fakeNode]'s responses for the risk officer's pages, and records the
 // requests.
 type fakeRiskData struct {
 	fakeComplaintData
 	fakePartnerData
 
-	days           []*apiv1.ClosedDay
-	counts         *apiv1.CountPaymentsResponse
-	inbox          []*apiv1.InboxEntry
-	toldMeasures   []string
-	handledEntries []*apiv1.HandleEntryRequest
-	colleague      string // colleague who has taken every entry
+	days            []*apiv1.ClosedDay
+	counts          *apiv1.CountPaymentsResponse
+	inbox           []*apiv1.InboxEntry
+	reportedActions []string
+	handledEntries  []*apiv1.HandleEntryRequest
+	claimedBy       string // if set, every inbox entry is claimed by this person
 
 	answer     *apiv1.CheckResponse
 	checkError error
-	checks     int
+	checkCount int
 
-	pastDecisions    *apiv1.ListDecisionsResponse
-	subject          *apiv1.Subject
-	decisionFilter   *apiv1.ListDecisionsRequest // of the last search
-	searchedIDs      []string                    // of payments that were searched for
-	reportedOutcomes []*apiv1.PaymentOutcome
-	identified       []string // ids of decisions
+	pastDecisions       *apiv1.ListDecisionsResponse
+	subject             *apiv1.Subject
+	decisionFilter      *apiv1.ListDecisionsRequest // the last request to Decisions
+	searchedIDs         []string                    // transaction ids passed to Decisions
+	reportedOutcomes    []*apiv1.PaymentOutcome
+	identifiedDecisions []string // ids of decisions with a passed identity check
 
 	alerts         []*apiv1.Alert
 	listings       []*apiv1.Listing
-	found          *apiv1.FindListingsResponse
+	findResponse   *apiv1.FindListingsResponse
 	listingFilter  *apiv1.FindListingsRequest
 	overrides      []*apiv1.Override
 	savedOverrides []*apiv1.Override
@@ -76,7 +76,7 @@ func (n *fakeRiskData) KeptDays(_ context.Context, from, to string, _ bool) (day
 
 func (n *fakeRiskData) Find(_ context.Context, filter *apiv1.FindListingsRequest, each func(*apiv1.FindListingsResponse) error) (string, error) {
 	n.listingFilter = filter
-	return n.found.GetNext(), each(n.found)
+	return n.findResponse.GetNext(), each(n.findResponse)
 }
 
 func (n *fakeRiskData) ListedSubject(_ context.Context, kind risk.Kind, _ string) (*apiv1.Subject, error) {
@@ -115,13 +115,13 @@ func (n *fakeRiskData) Inbox(_ context.Context, _ uint64, _ []string, each func(
 }
 
 func (n *fakeRiskData) TellOfEntry(_ context.Context, entry *apiv1.InboxEntry, action risk.Advice, result string) (bool, error) {
-	n.toldMeasures = append(n.toldMeasures, entry.Listing+" "+action.String()+" "+result)
+	n.reportedActions = append(n.reportedActions, entry.Listing+" "+action.String()+" "+result)
 	return true, nil
 }
 
 func (n *fakeRiskData) HandleEntry(_ context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {
-	if n.colleague != "" && !in.Anyway {
-		return nil, &client.CallError{Status: status.New(codes.AlreadyExists, "id: "+n.colleague+" has taken the entry; ask your colleague, or use --anyway")}
+	if n.claimedBy != "" && !in.Anyway {
+		return nil, &client.CallError{Status: status.New(codes.AlreadyExists, "id: "+n.claimedBy+" has taken the entry; ask your colleague, or use --anyway")}
 	}
 	if !in.DryRun {
 		n.handledEntries = append(n.handledEntries, in)
@@ -158,7 +158,7 @@ func (n *fakeRiskData) PrepareImport(_ context.Context, im *client.Importer, _ r
 }
 
 func (n *fakeRiskData) Check(context.Context, *client.Question) (*apiv1.CheckResponse, error) {
-	n.checks++
+	n.checkCount++
 	return n.answer, n.checkError
 }
 
@@ -177,7 +177,7 @@ func (n *fakeRiskData) DecisionSubject(context.Context, string, string) (*apiv1.
 
 func (n *fakeRiskData) AddIdentityCheckOf(_ context.Context, decision *apiv1.Decision, check client.IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	if check.Passed {
-		n.identified = append(n.identified, decision.Id)
+		n.identifiedDecisions = append(n.identifiedDecisions, decision.Id)
 	}
 	return &apiv1.IdentityCheckResponse{Changed: true}, n.checkError
 }

@@ -10,21 +10,21 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-var someToken = &apiv1.AskedToken{Epoch: 3, Token: bytes.Repeat([]byte{0xab}, 16)}
+var testToken = &apiv1.AskedToken{Epoch: 3, Token: bytes.Repeat([]byte{0xab}, 16)}
 
-const someSubject = "phone~3.abababababababababababababababab"
+const testSubject = "phone~3.abababababababababababababababab"
 
-func alert(cursor uint64, transaction, what, cause string) *apiv1.Alert {
+func newAlert(cursor uint64, transaction, what, cause string) *apiv1.Alert {
 	return &apiv1.Alert{Cursor: cursor, AtMs: 1_790_000_000_000 + int64(cursor), What: what, Cause: cause, Kind: "phone", Listing: "41.7", Code: 12, Level: 1, TransactionId: transaction,
-		CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY", AdviceThen: "allow", AdviceNow: "deny", Token: someToken}
+		CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY", AdviceThen: "allow", AdviceNow: "deny", Token: testToken}
 }
 
 func TestAlertsAreGroupedByListing(t *testing.T) {
-	otherAlert := alert(3, "T-3", "listed", "")
+	otherAlert := newAlert(3, "T-3", "listed", "")
 	otherAlert.Listing, otherAlert.Currency, otherAlert.AdviceThen = "50.0", "USD", "deny"
-	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{alert(1, "T-1", "listed", ""), alert(2, "T-2", "listed", ""), otherAlert}}}
-	browser := openConsole(t, node, "")
-	page := browser.read(200, "alerts")
+	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", ""), otherAlert}}}
+	web := openConsole(t, node, "")
+	page := web.get(200, "alerts")
 	wantTexts(t, page, "High-risk merchant", "Payments: 2", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Listed now")
 	if strings.Contains(page, "<strong>99.50 USD") {
 		t.Error("the amount of a refused payment counts as passed")
@@ -32,188 +32,188 @@ func TestAlertsAreGroupedByListing(t *testing.T) {
 	if first, second := strings.Index(page, "alerts/50.0"), strings.Index(page, "alerts/41.7"); first < 0 || second < first {
 		t.Error("the newest alert does not come first")
 	}
-	node.alerts = append(node.alerts, alert(4, "T-4", "listed", ""))
-	wantTexts(t, browser.read(200, "alerts"), "Payments: 3")
-	wantTexts(t, browser.read(400, "alerts/77.7"), "no alert about it any more")
+	node.alerts = append(node.alerts, newAlert(4, "T-4", "listed", ""))
+	wantTexts(t, web.get(200, "alerts"), "Payments: 3")
+	wantTexts(t, web.get(400, "alerts/77.7"), "no alert about it any more")
 }
 
-// A suspended listing can come back, and money that was released is gone. So the page must not call
-// the subject cleared.
+// A suspended listing can be reinstated, but released money cannot be recovered. So the page must
+// not present the subject as cleared.
 func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
-	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{alert(1, "T-1", "listed", ""), alert(2, "T-1", "lifted", "suspended")}}}
-	browser := openConsole(t, node, "")
-	for _, page := range []string{browser.read(200, "alerts"), browser.read(200, "alerts/41.7")} {
+	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-1", "lifted", "suspended")}}}
+	web := openConsole(t, node, "")
+	for _, page := range []string{web.get(200, "alerts"), web.get(200, "alerts/41.7")} {
 		wantTexts(t, page, "Suspended, not cleared", "Release no money yet")
 	}
-	wantTexts(t, browser.read(200, "alerts.csv"), ",suspended,T-1,")
-	node.listings = []*apiv1.Listing{{Id: "41.7", Kind: "phone", State: "lifted_error"}} // the hub has decided since
-	wantTexts(t, browser.read(200, "alerts"), "Not listed any more", "lifted error")
+	wantTexts(t, web.get(200, "alerts.csv"), ",suspended,T-1,")
+	node.listings = []*apiv1.Listing{{Id: "41.7", Kind: "phone", State: "lifted_error"}} // the hub's later decision
+	wantTexts(t, web.get(200, "alerts"), "Not listed any more", "lifted error")
 }
 
-// The hub has turned a rule off, so payments that it had refused can go on. T-3 was listed since,
-// so the page must leave it out.
+// The hub turned a rule off, which releases the payments that the rule refused. T-3 has since
+// matched a listing, so the page must omit it.
 func TestPaymentsThatCanGoOnAreOneGroup(t *testing.T) {
-	releasedAlert := func(cursor uint64, transaction, now string) *apiv1.Alert {
+	releasedAlert := func(cursor uint64, transaction, adviceNow string) *apiv1.Alert {
 		return &apiv1.Alert{Cursor: cursor, AtMs: 1_790_000_000_000, What: "can_go_on", Cause: "rule_off", TransactionId: transaction, CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY",
-			AdviceThen: "deny", AdviceNow: now, DecisionId: decisionID, Rules: []string{"refuse-all"}, RulesVersion: 7, RulesChange: "rules-7-ab"}
+			AdviceThen: "deny", AdviceNow: adviceNow, DecisionId: decisionID, Rules: []string{"refuse-all"}, RulesVersion: 7, RulesChange: "rules-7-ab"}
 	}
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{releasedAlert(1, "T-1", "allow"), releasedAlert(2, "T-2", "observe"), releasedAlert(3, "T-3", "allow"), alert(4, "T-3", "listed", "")}}}}
+	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{releasedAlert(1, "T-1", "allow"), releasedAlert(2, "T-2", "observe"), releasedAlert(3, "T-3", "allow"), newAlert(4, "T-3", "listed", "")}}}}
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
-	browser := openConsole(t, node, "")
-	wantTexts(t, browser.read(200, "inbox"), "3 payments that rules had stopped can go on", "alerts/rules-7-ab")
-	wantTexts(t, browser.read(200, "alerts"), "Payments that can go on", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
-	page := browser.read(200, "alerts/rules-7-ab")
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "inbox"), "3 payments that rules had stopped can go on", "alerts/rules-7-ab")
+	wantTexts(t, web.get(200, "alerts"), "Payments that can go on", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
+	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
 	if strings.Contains(page, "T-3") || strings.Contains(page, "Tell the network") {
-		t.Errorf("the page has a payment that was listed since, or asks about a listing:\n%s", page)
+		t.Errorf("want neither T-3 nor the form for listings, got:\n%s", page)
 	}
-	wantTexts(t, browser.send(200, "alerts/rules-7-ab", "transaction", "T-1", "result", "approved"), "Noted. Payments: 1.")
-	wantTexts(t, browser.read(200, "alerts.csv"), ",can go on,T-1,", ",deny,allow,refuse-all")
-	browser.read(200, "alerts?lang=zh-CN")
-	wantTexts(t, browser.read(200, "alerts/rules-7-ab"), "可继续的交易", "清算机构已停用规则", "当时拦截的规则")
+	wantTexts(t, web.post(200, "alerts/rules-7-ab", "transaction", "T-1", "result", "approved"), "Noted. Payments: 1.")
+	wantTexts(t, web.get(200, "alerts.csv"), ",can go on,T-1,", ",deny,allow,refuse-all")
+	web.get(200, "alerts?lang=zh-CN")
+	wantTexts(t, web.get(200, "alerts/rules-7-ab"), "可继续的交易", "清算机构已停用规则", "当时拦截的规则")
 }
 
 func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
-	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{alert(1, "T-1", "listed", ""), alert(2, "T-2", "listed", "")}}}}
-	browser := openConsole(t, node, "")
-	wantTexts(t, browser.send(200, "alerts/41.7", "transaction", "T-2", "transaction", "T-99", "result", "confirmed_fraud"), "Noted. Payments: 1.")
+	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", "")}}}}
+	web := openConsole(t, node, "")
+	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "transaction", "T-99", "result", "confirmed_fraud"), "Noted. Payments: 1.")
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].TransactionId != "T-2" || node.reportedOutcomes[0].Result != "confirmed_fraud" {
-		t.Errorf("the node was told %v", node.reportedOutcomes)
+		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
-	wantTexts(t, browser.send(200, "alerts/41.7", "action", "hold_funds"), "one more institution did so")
+	wantTexts(t, web.post(200, "alerts/41.7", "action", "hold_funds"), "one more institution did so")
 	if len(node.sentCommands) != 1 {
-		t.Errorf("%d commands were sent", len(node.sentCommands))
+		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
-	wantTexts(t, browser.send(400, "alerts/41.7", "result", "", "transaction", "T-1"), "choose payments, and how they ended")
-	wantTexts(t, browser.send(400, "alerts/41.7", "action", ""), "“What your institution did on this listing” is missing")
+	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "choose payments, and how they ended")
+	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“What your institution did on this listing” is missing")
 }
 
-// Two payments have the number T-2, and the listing is about one of them.
-func TestAlertFindsPaymentAmongSeveralWithItsNumber(t *testing.T) {
-	a := alert(1, "T-2", "listed", "")
-	answer := func(id string, at int64, payee byte) *apiv1.Decision {
-		return &apiv1.Decision{Id: id, AtMs: at, Payment: &apiv1.Payment{TransactionId: "T-2"},
+// Two payments share the transaction id T-2, and the alert concerns only one of them.
+func TestAlertResolvesSharedTransactionID(t *testing.T) {
+	a := newAlert(1, "T-2", "listed", "")
+	newDecision := func(id string, atMs int64, payee byte) *apiv1.Decision {
+		return &apiv1.Decision{Id: id, AtMs: atMs, Payment: &apiv1.Payment{TransactionId: "T-2"},
 			Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: []byte{payee}}}}}}
 	}
-	decisions := []*apiv1.Decision{answer("01", a.CheckedAtMs, 1), answer("02", a.CheckedAtMs+60_000, 2)}
+	decisions := []*apiv1.Decision{newDecision("01", a.CheckedAtMs, 1), newDecision("02", a.CheckedAtMs+60_000, 2)}
 	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{a}, pastDecisions: &apiv1.ListDecisionsResponse{Decisions: decisions}}}}
-	browser := openConsole(t, node, "")
-	wantTexts(t, browser.send(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Noted. Payments: 1.")
+	web := openConsole(t, node, "")
+	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Noted. Payments: 1.")
 	if len(node.reportedOutcomes) != 2 || node.reportedOutcomes[1].DecisionId != "01" {
-		t.Errorf("the node was told %v", node.reportedOutcomes)
+		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
 	decisions[1].AtMs = a.CheckedAtMs
-	wantTexts(t, browser.send(400, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "several payments have this number; open the right one")
+	wantTexts(t, web.post(400, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "several payments have this number; open the right one")
 }
 
 func currentListing() *apiv1.Listing {
-	return &apiv1.Listing{Id: "41.7", Kind: "phone", Epoch: 3, Token: someToken.Token, Code: 12, Level: 1, List: "black", Advice: "deny", Reporter: "0b", State: "active", Origin: "own",
+	return &apiv1.Listing{Id: "41.7", Kind: "phone", Epoch: 3, Token: testToken.Token, Code: 12, Level: 1, List: "black", Advice: "deny", Reporter: "0b", State: "active", Origin: "own",
 		Role: "suspect", Purposes: "transaction_screening", Tier: 2, ReportedAtMs: 1_700_000_000_000, ExpiresAtMs: 4_000_000_000_000}
 }
 
 func TestSearchForOwnListingsCanBeContinued(t *testing.T) {
-	node := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{currentListing()}, Next: "later", Read: 10_000}}}
+	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{currentListing()}, Next: "later", Read: 10_000}}}
 	node.profile.Reporter = "0b"
-	browser := openConsole(t, node, "")
-	wantTexts(t, browser.read(200, "listings?view=review&code=12&kind=phone"), "The first 10000 records of all institutions were searched", "after=later", "listings/41.7?subject="+someSubject, "listings/41.7/lift?subject="+someSubject)
-	if in := node.listingFilter; in.Reporter != "0b" || in.Kind != "phone" || in.GetCode() != 12 || len(in.States) != 1 || in.States[0] != "review_due" || in.Limit != 50 {
-		t.Errorf("the node was asked for %v", in)
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "listings?view=review&code=12&kind=phone"), "The first 10000 records of all institutions were searched", "after=later", "listings/41.7?subject="+testSubject, "listings/41.7/lift?subject="+testSubject)
+	if filter := node.listingFilter; filter.Reporter != "0b" || filter.Kind != "phone" || filter.GetCode() != 12 || len(filter.States) != 1 || filter.States[0] != "review_due" || filter.Limit != 50 {
+		t.Errorf("unexpected listing filter %v", filter)
 	}
-	browser.read(200, "listings")
+	web.get(200, "listings")
 	if node.listingFilter.EndsBeforeMs == 0 {
 		t.Error("the first page does not ask for listings that end soon")
 	}
-	wantTexts(t, browser.read(400, "listings?view=none"), "view: must be")
-	wantTexts(t, browser.read(400, "listings?code=x"), "“Risk type” must be the number")
+	wantTexts(t, web.get(400, "listings?view=none"), "view: must be")
+	wantTexts(t, web.get(400, "listings?code=x"), "“Risk type” must be the number")
 }
 
 func TestOwnListingsCanBeReadNewestFirst(t *testing.T) {
 	older, newer := currentListing(), currentListing()
 	newer.Id, newer.ReportedAtMs = "52.0", older.ReportedAtMs+1
-	node := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
+	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
 	node.profile.Reporter = "0b"
-	browser := openConsole(t, node, "")
-	wantInOrder(t, browser.read(200, "listings"), ">52.0<", ">41.7<")
-	wantTexts(t, browser.read(200, "listings?view=ending"), `view=newest">Newest reports`)
+	web := openConsole(t, node, "")
+	wantInOrder(t, web.get(200, "listings"), ">52.0<", ">41.7<")
+	wantTexts(t, web.get(200, "listings?view=ending"), `view=newest">Newest reports`)
 }
 
 func TestTheHubReadsTheReportsOfAnInstitution(t *testing.T) {
 	older, newer := currentListing(), currentListing()
 	newer.Id, newer.ReportedAtMs = "52.0", older.ReportedAtMs+1
-	node := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
+	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
 	node.institutions = []*apiv1.Institution{{Reporter: otherReporter, Role: "member", Stage: "live"}}
 	page := "listings?view=all&reporter=" + otherReporter
-	wantInOrder(t, openConsole(t, withRole(t, node, "hub"), "").read(200, page), "Reports of institution A", "52.0", "41.7")
+	wantInOrder(t, openConsole(t, withRole(t, node, "hub"), "").get(200, page), "Reports of institution A", "52.0", "41.7")
 	if node.listingFilter.Reporter != otherReporter {
-		t.Errorf("the node was asked for the listings of %q", node.listingFilter.Reporter)
+		t.Errorf("hub's filter has the wrong reporter %q", node.listingFilter.Reporter)
 	}
 
-	node.found.Listings = nil // 60 reports, stored in the order of their ids; the last one is the newest
+	node.findResponse.Listings = nil // refilled with 60 listings, oldest first
 	for number := range 60 {
 		l := currentListing()
 		l.Id, l.ReportedAtMs = fmt.Sprintf("%d.0", 100+number), older.ReportedAtMs+int64(number)
-		node.found.Listings = append(node.found.Listings, l)
+		node.findResponse.Listings = append(node.findResponse.Listings, l)
 	}
 	hub := openConsole(t, withRole(t, node, "hub"), "")
-	wantInOrder(t, hub.read(200, page), "Newest first", "159.0", "158.0", "110.0", "from=50", "Older ones")
-	wantInOrder(t, hub.read(200, page+"&from=50"), "109.0", "100.0")
-	node.found.Next = "later" // a node with so many listings that the page cannot find all of them
-	wantTexts(t, hub.read(200, page), "These are too many to sort by time", "ledger?kind=listings&amp;institution="+otherReporter, "after=later")
+	wantInOrder(t, hub.get(200, page), "Newest first", "159.0", "158.0", "110.0", "from=50", "Older ones")
+	wantInOrder(t, hub.get(200, page+"&from=50"), "109.0", "100.0")
+	node.findResponse.Next = "later" // simulates more listings than the page can fetch
+	wantTexts(t, hub.get(200, page), "These are too many to sort by time", "ledger?kind=listings&amp;institution="+otherReporter, "after=later")
 
-	member := &fakeNode{fakeRiskData: fakeRiskData{found: &apiv1.FindListingsResponse{}}}
+	member := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{}}}
 	member.profile.Reporter = "0b"
-	openConsole(t, member, "").read(200, page)
+	openConsole(t, member, "").get(200, page)
 	if member.listingFilter.Reporter != "0b" {
-		t.Errorf("a member reads the listings of %q", member.listingFilter.Reporter)
+		t.Errorf("member's filter has reporter %q, want its own", member.listingFilter.Reporter)
 	}
 }
 
-func TestListingsOfIdentifierKeepItOutOfAddress(t *testing.T) {
-	node := &fakeNode{fakeRiskData: fakeRiskData{subject: &apiv1.Subject{Tokens: []*apiv1.AskedToken{someToken}}, listings: []*apiv1.Listing{currentListing()}}}
-	browser := openConsole(t, node, "")
-	response, err := browser.http.PostForm(browser.root+"listings", map[string][]string{"kind": {"phone"}, "value": {"13800138000"}})
-	page := browser.readBody(200, response, err)
+func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
+	node := &fakeNode{fakeRiskData: fakeRiskData{subject: &apiv1.Subject{Tokens: []*apiv1.AskedToken{testToken}}, listings: []*apiv1.Listing{currentListing()}}}
+	web := openConsole(t, node, "")
+	response, err := web.client.PostForm(web.root+"listings", map[string][]string{"kind": {"phone"}, "value": {"13800138000"}})
+	page := web.readBody(200, response, err)
 	if address := response.Request.URL.String(); strings.Contains(address+page, "13800138000") || !strings.Contains(address, "subject=") {
-		t.Errorf("%s has the number, or its page", address)
+		t.Errorf("URL %s or its page leaks the identifier, or the URL has no subject", address)
 	}
 	wantTexts(t, page, "41.7", `"listings?subject=phone~3.`)
-	wantTexts(t, browser.send(400, "listings", "kind", "phone", "value", ""), "“Identifier” is missing")
+	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier” is missing")
 }
 
 func TestListingIsExtendedOrTakenBackAfterOneConfirmation(t *testing.T) {
 	node := &acceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{currentListing()}}}}
 	node.profile.Reporter = "0b"
-	browser := openConsole(t, node, "")
-	subjectQuery := "?subject=" + someSubject
-	wantTexts(t, browser.read(200, "listings/41.7"+subjectQuery), "/extend?subject=", "/lift?subject=")
-	wantTexts(t, browser.read(200, "listings/41.7/extend"+subjectQuery), "it stays in force at all institutions")
-	wantTexts(t, browser.read(200, "listings/41.7/lift"+subjectQuery), "not in force any more at any institution", `name="reason" value="error">Take it back: it was a mistake`)
+	web := openConsole(t, node, "")
+	subjectQuery := "?subject=" + testSubject
+	wantTexts(t, web.get(200, "listings/41.7"+subjectQuery), "/extend?subject=", "/lift?subject=")
+	wantTexts(t, web.get(200, "listings/41.7/extend"+subjectQuery), "it stays in force at all institutions")
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "not in force any more at any institution", `name="reason" value="error">Take it back: it was a mistake`)
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was sent before it was confirmed")
 	}
-	wantTexts(t, browser.send(400, "listings/41.7/extend"+subjectQuery, "until", "2026-12-31"), "lasts that long already")
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2026-12-31"), "lasts that long already")
 	node.listings[0].ExpiresAtMs = 1_900_000_000_000
-	browser.send(200, "listings/41.7/lift"+subjectQuery, "reason", "error", "note", "wrong number")
+	web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "error", "note", "wrong number")
 	if len(node.sentCommands) != 1 {
-		t.Errorf("%d commands were sent", len(node.sentCommands))
+		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
 	node.network = &apiv1.NetworkResponse{Protocol: client.UndoProtocol}
-	wantTexts(t, browser.read(200, "listings/41.7/lift"+subjectQuery), "you can bring it back for 7 days")
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can bring it back for 7 days")
 	node.listings[0].State = "withdrawn"
-	wantTexts(t, browser.send(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
-	wantTexts(t, browser.read(400, "listings/42.0"+subjectQuery), "is no longer here")
-	wantTexts(t, browser.read(400, "listings/41.7?subject=x"), "subject: is damaged")
-	wantTexts(t, browser.read(400, "listings/x"), "must be a number like 131.0")
+	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
+	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "is no longer here")
+	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: is damaged")
+	wantTexts(t, web.get(400, "listings/x"), "must be a number like 131.0")
 }
 
-func TestPaymentLeadsToHoldAndReport(t *testing.T) {
+func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
-	node.pastDecisions.Decisions[0].Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{someToken}}}
-	browser := openConsole(t, node, "")
-	ask, report := "holds/ask?amount=99.50&currency=CNY&order=T-1", "report?subject=payee.merchant~3."+strings.Repeat("ab", 16)
-	wantTexts(t, browser.read(200, "decisions/"+decisionID), strings.ReplaceAll(ask, "&", "&amp;"), report)
-	wantTexts(t, browser.read(200, ask), `value="T-1"`, `value="99.50"`)
-	page := browser.read(200, report)
+	node.pastDecisions.Decisions[0].Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{testToken}}}
+	web := openConsole(t, node, "")
+	holdURL, reportURL := "holds/ask?amount=99.50&currency=CNY&order=T-1", "report?subject=payee.merchant~3."+strings.Repeat("ab", 16)
+	wantTexts(t, web.get(200, "decisions/"+decisionID), strings.ReplaceAll(holdURL, "&", "&amp;"), reportURL)
+	wantTexts(t, web.get(200, holdURL), `value="T-1"`, `value="99.50"`)
+	page := web.get(200, reportURL)
 	wantTexts(t, page, "Your own system has the number", `<option value="merchant" selected>`, "13 Merchant that takes part in fraud")
 	if strings.Contains(page, "(suspect)") {
 		t.Error("a merchant can be reported with a risk type of persons")
@@ -222,43 +222,43 @@ func TestPaymentLeadsToHoldAndReport(t *testing.T) {
 
 func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{network: &apiv1.NetworkResponse{Epochs: []uint32{3}}}, fakeRiskData: fakeRiskData{overrides: []*apiv1.Override{
-		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 3, Token: someToken.Token}}, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},
-		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 2, Token: someToken.Token}}, Advice: "deny", ExpiresAtMs: 1_900_000_000_000, Comment: "ring 7"},
+		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},
+		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 2, Token: testToken.Token}}, Advice: "deny", ExpiresAtMs: 1_900_000_000_000, Comment: "ring 7"},
 	}}}
-	browser := openConsole(t, node, "")
-	page := browser.read(200, "exceptions")
+	web := openConsole(t, node, "")
+	page := web.get(200, "exceptions")
 	wantTexts(t, page, "because their token key is closed: 1.", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") || strings.Count(page, "exceptions/extend") != 1 {
-		t.Errorf("exceptions without effect do not come first, or can be extended:\n%s", page)
+		t.Errorf("want ineffective exceptions first and not extendable, got:\n%s", page)
 	}
-	wantTexts(t, browser.read(200, "exceptions.csv"), "ring 7,,yes")
+	wantTexts(t, web.get(200, "exceptions.csv"), "ring 7,,yes")
 }
 
 func TestExceptionsWithoutListingComeFirst(t *testing.T) {
-	listed := []*apiv1.AskedListing{{Epoch: 3, Token: someToken.Token}}
+	tokens := []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}
 	node := &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{{State: "lifted_error", EndedAtMs: 1_790_000_000_000}}, overrides: []*apiv1.Override{
-		{Kind: "phone", Tokens: listed, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},
-		{Kind: "phone", Tokens: listed, Advice: "deny", ExpiresAtMs: 1_900_000_000_000, Comment: "ring 7"},
+		{Kind: "phone", Tokens: tokens, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},
+		{Kind: "phone", Tokens: tokens, Advice: "deny", ExpiresAtMs: 1_900_000_000_000, Comment: "ring 7"},
 	}}}
-	browser := openConsole(t, node, "")
-	page := browser.read(200, "exceptions")
+	web := openConsole(t, node, "")
+	page := web.get(200, "exceptions")
 	wantTexts(t, page, "taken back by the hub or its reporter: 1", "allow subjects whose listing was taken back: 1", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") {
-		t.Error("the order is another")
+		t.Error("got the allow exception first, want the deny exception first")
 	}
 	node.listings[0].State = "suspended"
-	if strings.Contains(browser.read(200, "exceptions"), "taken back by the hub") {
+	if strings.Contains(web.get(200, "exceptions"), "taken back by the hub") {
 		t.Error("a suspended listing is shown as taken back")
 	}
 	node.overrides = node.overrides[1:2]
-	subjectQuery := "?subject=" + someSubject
-	wantTexts(t, browser.read(200, "exceptions/end"+subjectQuery), "ring 7", "answer by the listings again")
-	browser.send(200, "exceptions/extend"+subjectQuery, "until", "2035-01-31")
-	browser.send(200, "exceptions/end"+subjectQuery)
+	subjectQuery := "?subject=" + testSubject
+	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "answer by the listings again")
+	web.post(200, "exceptions/extend"+subjectQuery, "until", "2035-01-31")
+	web.post(200, "exceptions/end"+subjectQuery)
 	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < 2_000_000_000_000 || len(node.endedOverrides) != 1 {
-		t.Errorf("%v were saved, and %v were ended", node.savedOverrides, node.endedOverrides)
+		t.Errorf("got saved %v and ended %v; want 1 extended and 1 ended", node.savedOverrides, node.endedOverrides)
 	}
-	wantTexts(t, browser.send(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Why” is missing", `value="13800138000"`)
+	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Why” is missing", `value="13800138000"`)
 }
 
 func TestPrintedNoticeNamesNoReporter(t *testing.T) {
@@ -266,14 +266,14 @@ func TestPrintedNoticeNamesNoReporter(t *testing.T) {
 	node.profile.Institution = "acme"
 	node.pastDecisions.Decisions[0].Answer.Reasons = []*apiv1.Reason{{Listing: "41.7", Reporter: "0badcafe", Code: 12, Text: "secret of others",
 		Exit: &apiv1.Exit{How: "Ask for the report to be looked at again, and say what is wrong with it.", Papers: "A document", Whom: "Us", Days: 7}}}
-	browser := openConsole(t, node, "")
-	wantTexts(t, browser.read(200, "decisions/"+decisionID), "decisions/"+decisionID+"/appeal")
-	chinese, english := browser.read(200, "decisions/"+decisionID+"/appeal?in=zh-CN"), browser.read(200, "decisions/"+decisionID+"/appeal?in=en")
+	web := openConsole(t, node, "")
+	wantTexts(t, web.get(200, "decisions/"+decisionID), "decisions/"+decisionID+"/appeal")
+	chinese, english := web.get(200, "decisions/"+decisionID+"/appeal?in=zh-CN"), web.get(200, "decisions/"+decisionID+"/appeal?in=en")
 	wantTexts(t, chinese, `lang="zh-CN">`, "异议申诉", "请提出复核申请", "7 日", "41.7", "acme")
 	wantTexts(t, english, "If you object", "Ask for the report", "7 days", "complaints/new?decision="+decisionID)
 	for _, page := range []string{chinese, english} {
 		if strings.Contains(page, "0badcafe") || strings.Contains(page, "secret") {
-			t.Errorf("the notice names the reporter, or has the text of the report: %s", page)
+			t.Errorf("notice leaks the reporter or the report's text: %s", page)
 		}
 	}
 }

@@ -11,67 +11,67 @@ import (
 
 var listingLink = regexp.MustCompile(`listings/[0-9]+\.[0-9]+\?subject=[a-z0-9~.]+`)
 
-func TestPersonReportsExtendsAndTakesBack(t *testing.T) {
-	member, _ := realNodes(t)
-	p := openConsole(t, member, "")
-	wantTexts(t, p.sendReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1", "reference", "case 17", "origin", "authority", "source", "city police", "occurred_from", "2026-01-31", "legal_basis", "law 3"), "Would be listed</dt><dd>2")
-	page := p.send(200, "report/0")
+func TestReportExtendAndWithdrawListing(t *testing.T) {
+	member, _ := startRealNodes(t)
+	web := openConsole(t, member, "")
+	wantTexts(t, web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1", "reference", "case 17", "origin", "authority", "source", "city police", "occurred_from", "2026-01-31", "legal_basis", "law 3"), "Would be listed</dt><dd>2")
+	page := web.post(200, "report/0")
 	for strings.Contains(page, `id="live"`) {
-		page = p.read(200, "report/0")
+		page = web.get(200, "report/0")
 	}
 	wantTexts(t, page, "The report is done", "Newly listed</dt><dd>2", "Lines with errors")
 
-	wantTexts(t, p.read(200, "listings?view=ending"), "There are none", "All current listings: ", "listings?view=all")
-	wantTexts(t, p.read(200, "listings"), "case 17, ring", "/lift?subject=")
-	for page := p.send(200, "search", "q", "13800138001"); strings.Contains(page, `id="live"`); {
-		page = p.read(200, "search/0")
+	wantTexts(t, web.get(200, "listings?view=ending"), "There are none", "All current listings: ", "listings?view=all")
+	wantTexts(t, web.get(200, "listings"), "case 17, ring", "/lift?subject=")
+	for page := web.post(200, "search", "q", "13800138001"); strings.Contains(page, `id="live"`); {
+		page = web.get(200, "search/0")
 	}
-	wantTexts(t, p.read(200, "listings?view=all"), "<bdi>13800138001</bdi>")
+	wantTexts(t, web.get(200, "listings?view=all"), "<bdi>13800138001</bdi>")
 	for number, reason := range map[string]string{"912.7": "The last entry of the ledger is ", "0.7": "Entry 0 of the ledger has no listing with this number."} {
-		page, _ = p.searchFor(number)
+		page, _ = web.searchFor(number)
 		if wantTexts(t, page, "Nothing was found for", reason); strings.Contains(page, "Payments that passed") || strings.Contains(page, "half a year after its end") {
-			t.Errorf("the page about a listing mentions payments, or says that the listing was deleted: %s", page)
+			t.Errorf("result for an unknown listing mentions payments or a deletion: %s", page)
 		}
 	}
-	link := listingLink.FindString(p.send(200, "listings", "kind", "phone", "value", "13800138001"))
-	wantTexts(t, p.read(200, link), "ring", "pending second")
+	link := listingLink.FindString(web.post(200, "listings", "kind", "phone", "value", "13800138001"))
+	wantTexts(t, web.get(200, link), "ring", "pending second")
 	id, subject, _ := strings.Cut(link, "?")
 	until := time.Now().AddDate(0, 0, 90).Format(time.DateOnly)
-	wantTexts(t, p.send(200, id+"/extend?"+subject, "until", until), `title="`+until+" 23:59:59", "ring")
-	wantTexts(t, p.read(200, "listings?view=all"), id, until)
-	if list, err := member.Listings(t.Context(), risk.KindPhone, "13800138001", 0); err != nil || len(list) != 1 || list[0].Revisions != 0 {
-		t.Errorf("%v (%v): the extension has changed the content of the listing", list, err)
+	wantTexts(t, web.post(200, id+"/extend?"+subject, "until", until), `title="`+until+" 23:59:59", "ring")
+	wantTexts(t, web.get(200, "listings?view=all"), id, until)
+	if listings, err := member.Listings(t.Context(), risk.KindPhone, "13800138001", 0); err != nil || len(listings) != 1 || listings[0].Revisions != 0 {
+		t.Errorf("Listings = %v, %v; want 1 unrevised listing", listings, err)
 	}
-	wantTexts(t, p.read(200, id+"/lift?"+subject), "the weight of your reports falls from 100% to about 83.3%.")
-	wantTexts(t, p.send(200, id+"/lift?"+subject, "reason", "error", "note", "wrong number"), "lifted error", "wrong number", "Taken back as an error", "Your reports count 83.3% now.")
+	wantTexts(t, web.get(200, id+"/lift?"+subject), "the weight of your reports falls from 100% to about 83.3%.")
+	wantTexts(t, web.post(200, id+"/lift?"+subject, "reason", "error", "note", "wrong number"), "lifted error", "wrong number", "Taken back as an error", "Your reports count 83.3% now.")
 
-	if page := p.send(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "domain: is a suffix") {
-		t.Errorf("the page advises a flag: %s", page)
+	if page := web.post(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "domain: is a suffix") {
+		t.Errorf("want an error without command-line flags, got: %s", page)
 	}
-	wantTexts(t, p.send(200, "exceptions", "kind", "phone", "value", "13800138001", "advice", "deny", "until", until, "comment", "our case 4"), "our case 4", "taken back by the hub or its reporter: 1")
-	wantTexts(t, p.read(200, "alerts"), "There are no alerts")
+	wantTexts(t, web.post(200, "exceptions", "kind", "phone", "value", "13800138001", "advice", "deny", "until", until, "comment", "our case 4"), "our case 4", "taken back by the hub or its reporter: 1")
+	wantTexts(t, web.get(200, "alerts"), "There are no alerts")
 }
 
 var identityForm = regexp.MustCompile(`decisions/[0-9a-f]{32}/identified`)
 
 func TestVerifiedPayerIsNotVerifiedAgain(t *testing.T) {
-	member, _ := realNodes(t)
-	p := openConsole(t, member, "")
-	p.sendReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1")
-	for page := p.send(200, "report/0"); strings.Contains(page, `id="live"`); {
-		page = p.read(200, "report/0")
+	member, _ := startRealNodes(t)
+	web := openConsole(t, member, "")
+	web.postReport(200, "bad.csv", twoBadLines, "kind", "", "code", "12", "level", "1")
+	for page := web.post(200, "report/0"); strings.Contains(page, `id="live"`); {
+		page = web.get(200, "report/0")
 	}
-	ask := func() string {
-		response, err := p.http.PostForm(p.root+"ask", map[string][]string{"role": {"payer", "other", "payee"}, "kind": {"phone", "device", "phone"},
+	checkPayment := func() string {
+		response, err := web.client.PostForm(web.root+"ask", map[string][]string{"role": {"payer", "other", "payee"}, "kind": {"phone", "device", "phone"},
 			"value": {"13900139000", "a8f5f167f44f4964e6c998dee827110c", "13800138001"}})
-		return p.readBody(200, response, err)
+		return web.readBody(200, response, err)
 	}
-	form := identityForm.FindString(ask())
+	form := identityForm.FindString(checkPayment())
 	if form == "" {
 		t.Fatal("the answer has no button to say that the person was verified")
 	}
-	wantTexts(t, p.send(200, form), "ask about the payment again")
-	if page := ask(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {
-		t.Error("the payer is asked again")
+	wantTexts(t, web.post(200, form), "ask about the payment again")
+	if page := checkPayment(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {
+		t.Error("an identified payer is asked to verify again")
 	}
 }

@@ -7,24 +7,24 @@ import (
 )
 
 func TestRulesPageShowsHitsAndRulesThatAreOff(t *testing.T) {
-	n := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 2, Running: 2, Off: []*apiv1.RuleOff{{Rule: "night-large", UntilMs: 1_790_000_000_000}},
+	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 2, Running: 2, Off: []*apiv1.RuleOff{{Rule: "night-large", UntilMs: 1_790_000_000_000}},
 		RuleSets: []*apiv1.RuleSet{{Version: 1, State: "published"}, {Version: 2, State: "active"}, {Version: 3, State: "rolled_back"}}}, hits: &apiv1.HitsResult{Reach: &apiv1.Reach{Missing: []*apiv1.Missing{{Name: "n3"}}}, Rules: []*apiv1.RuleHits{{Rule: "payee-hint", Live: &apiv1.Tally{All: &apiv1.Count{Payments: 7341}}}}}}}
-	p := openConsole(t, n, "rules")
-	wantTexts(t, p.read(200, "rules"), "Rule set 2, in force", "off until 2026-", "payee-black-grave", "rules?version=1")
-	wantTexts(t, p.read(200, "rules?hits=24h"), "<td class=\"n\">7341</td>", "n3 cannot be reached")
-	wantTexts(t, p.read(200, "rules?version=1"), "Rule set 1, not in force")
-	wantTexts(t, p.read(200, "rules?version=3"), "Rule set 3, was in force earlier")
-	wantTexts(t, p.read(200, "rules.csv?hits=24h"), "night-large,step_up,", ",off,0", ",7341")
-	wantTexts(t, p.read(400, "rules?version=x"), "version: must be the number of a rule set")
-	n.sets = &apiv1.RuleSetsResponse{}
-	wantTexts(t, p.read(200, "rules"), "No rule set is in force.")
+	web := openConsole(t, node, "rules")
+	wantTexts(t, web.get(200, "rules"), "Rule set 2, in force", "off until 2026-", "payee-black-grave", "rules?version=1")
+	wantTexts(t, web.get(200, "rules?hits=24h"), "<td class=\"n\">7341</td>", "n3 cannot be reached")
+	wantTexts(t, web.get(200, "rules?version=1"), "Rule set 1, not in force")
+	wantTexts(t, web.get(200, "rules?version=3"), "Rule set 3, was in force earlier")
+	wantTexts(t, web.get(200, "rules.csv?hits=24h"), "night-large,step_up,", ",off,0", ",7341")
+	wantTexts(t, web.get(400, "rules?version=x"), "version: must be the number of a rule set")
+	node.sets = &apiv1.RuleSetsResponse{}
+	wantTexts(t, web.get(200, "rules"), "No rule set is in force.")
 }
 
 func TestRulesPageShowsStageOfRuleSet(t *testing.T) {
-	n := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1, Running: 2, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}},
+	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1, Running: 2, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}},
 		Staged: &apiv1.StagedRules{Version: 2, Stage: "some", Institutions: []string{"bank", "wallet"}}}}}
-	p := openConsole(t, n, "rules")
-	wantTexts(t, p.read(200, "rules"), "in force at bank, wallet, in shadow elsewhere", "Rule set 2 is in force at your institution first. All others still run 1.")
-	n.sets.Running, n.sets.Staged = 1, &apiv1.StagedRules{Version: 2, Stage: "shadow"}
-	wantTexts(t, p.read(200, "rules"), "<small>in shadow</small>")
+	web := openConsole(t, node, "rules")
+	wantTexts(t, web.get(200, "rules"), "in force at bank, wallet, in shadow elsewhere", "Rule set 2 is in force at your institution first. All others still run 1.")
+	node.sets.Running, node.sets.Staged = 1, &apiv1.StagedRules{Version: 2, Stage: "shadow"}
+	wantTexts(t, web.get(200, "rules"), "<small>in shadow</small>")
 }

@@ -7,10 +7,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestHistoryOfRulesSaysSinceWhenSetIsInForce(t *testing.T) {
-	n := withRole(t, &fakeNode{}, "hub")
+func TestRuleHistoryShowsActivationTime(t *testing.T) {
+	node := withRole(t, &fakeNode{}, "hub")
 	since := time.Now().Add(-72 * time.Hour)
-	n.source = []byte(hostileRules)
-	n.sets = &apiv1.RuleSetsResponse{Active: 2, Running: 2, ActiveSinceMs: since.UnixMilli(), RuleSets: []*apiv1.RuleSet{{Version: 1, State: "superseded"}, {Version: 2, State: "active"}, {Version: 3, State: "published"}}}
-	wantInOrder(t, openConsole(t, n, "").read(200, "rules"), "History", "Put in force", "not yet<small>", "Put it in force", `<td><time datetime="`+since.UTC().Format("2006-01-02T15:04"), "earlier<small>", "Bring it back")
+	node.source = []byte(hostileRules)
+	node.sets = &apiv1.RuleSetsResponse{Active: 2, Running: 2, ActiveSinceMs: since.UnixMilli(), RuleSets: []*apiv1.RuleSet{{Version: 1, State: "superseded"}, {Version: 2, State: "active"}, {Version: 3, State: "published"}}}
+	wantInOrder(t, openConsole(t, node, "").get(200, "rules"), "History", "Put in force", "not yet<small>", "Put it in force", `<td><time datetime="`+since.UTC().Format("2006-01-02T15:04"), "earlier<small>", "Bring it back")
 }

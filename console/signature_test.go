@@ -9,26 +9,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestTrialLeadsBackToSignature(t *testing.T) {
-	n := &fakeNode{fakeHubData: fakeHubData{
+func TestTrialPageLinksBackToDraft(t *testing.T) {
+	node := &fakeNode{fakeHubData: fakeHubData{
 		sets: &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}}},
 		trialResult: &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: &apiv1.Count{Payments: 4960}, Institutions: 2}, Passing: &apiv1.Count{Payments: 5050},
 			Stopped: &apiv1.Change{All: &apiv1.Tally{All: &apiv1.Count{Payments: 60}}}}}}
-	draft := "drafts/" + newDraft(t, n, &risk.ActivateRules{Version: 2}, "").ID().String()
-	p := openConsole(t, withRole(t, n, "hub"), "drafts")
-	wantTexts(t, p.read(200, draft), "nobody has run one")
-	page := p.send(200, "rules/trials", "version", "2", "days", "7", "draft", strings.TrimPrefix(draft, "drafts/"))
+	draft := "drafts/" + newDraft(t, node, &risk.ActivateRules{Version: 2}, "").ID().String()
+	web := openConsole(t, withRole(t, node, "hub"), "drafts")
+	wantTexts(t, web.get(200, draft), "nobody has run one")
+	page := web.post(200, "rules/trials", "version", "2", "days", "7", "draft", strings.TrimPrefix(draft, "drafts/"))
 	wantTexts(t, page, "Payments of the last 7 days", "would stop 60 (1.2%) of 4,960 payments", "They may not add up", draft+`">Back to the signature`)
-	wantTexts(t, p.read(200, draft), "Your own trial:", "would stop 60")
-	wantTexts(t, p.send(200, "rules/trials", "version", "2"), "Payments of the last 24 hours", `rules/change?do=activate&amp;version=2">Back to the signature`)
-	p.send(404, "rules/trials", "version", "2", "draft", "../today")
+	wantTexts(t, web.get(200, draft), "Your own trial:", "would stop 60")
+	wantTexts(t, web.post(200, "rules/trials", "version", "2"), "Payments of the last 24 hours", `rules/change?do=activate&amp;version=2">Back to the signature`)
+	web.post(404, "rules/trials", "version", "2", "draft", "../today")
 }
 
-func TestOnlyPersonsOwnKeyIsMarked(t *testing.T) {
-	n, draft := hostileHub(t)
-	n.otherKeys = []ed25519.PrivateKey{n.authorKey}
-	page := openConsole(t, n, "drafts").read(200, "drafts/"+draft.ID().String())
+func TestOnlyUsersOwnKeyIsMarked(t *testing.T) {
+	node, draft := hostileHub(t)
+	node.otherKeys = []ed25519.PrivateKey{node.authorKey}
+	page := openConsole(t, node, "drafts").get(200, "drafts/"+draft.ID().String())
 	if wantTexts(t, page, "(another key of your profile)"); strings.Count(page, "(you)") != 1 {
-		t.Errorf("several keys are the reader's: %s", page)
+		t.Errorf("want exactly one key marked as the user's, got: %s", page)
 	}
 }

@@ -87,7 +87,7 @@ func (c *Console) startPage(v *visit) error {
 	}
 	c.countTasks(entries, 0)
 	tasks, notices := c.splitNotices(entries)
-	page := &startView{Day: v.formatDayAndTime(now), Waiting: firstRows(c.waitingRows(v, tasks, now)), Notices: firstRows(c.waitingRows(v, notices, now)), Entries: v.allEntriesText(len(tasks))}
+	page := &startView{Day: v.formatDayAndTime(now), Waiting: mostUrgentRows(c.waitingRows(v, tasks, now)), Notices: mostUrgentRows(c.waitingRows(v, notices, now)), Entries: v.allEntriesText(len(tasks))}
 	if n := countLapsing(entries, now); n > 0 {
 		page.Count = fmt.Sprintf("(%s) ", formatBadgeCount(n))
 	}

@@ -248,7 +248,7 @@ func (s *stoppedDay) figures(l locale, countedRefusals uint64, missingReason str
 		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(countedRefusals), missingReason)
 	}
 	refused := stat{Label: l.either("Amount refused", "拒绝金额"), Number: sumWithoutAmounts(s.refused)}
-	if sums := l.amounts(s.amounts); len(sums) > 0 {
+	if sums := l.formatTotals(s.amounts); len(sums) > 0 {
 		refused.Number, refused.Unit, _ = strings.Cut(sums[0], " ")
 		notes = append(notes, sums[1:]...)
 	}

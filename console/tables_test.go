@@ -17,32 +17,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tableReader is a page that reads tables, with an example of a valid table.
+// tableReader describes a form field that accepts tables, with a valid sample table.
 type tableReader struct {
 	table []string
-	// read sends a table to the page, and returns how the page has understood the table.
-	read func(p *webClient, text string) string
+	// read submits a table and returns the page's description of what it parsed.
+	read func(web *webClient, text string) string
 }
 
-// inputs has every input field in which a page accepts a file or several lines. Fields that do not
-// accept tables have no tableReader. TestEachInputForTablesIsTested fails if a field is missing
-// here.
+// inputs lists every form field that accepts a file or multi-line text. The value is nil if the
+// field does not accept tables. TestEachInputForTablesIsTested keeps this list complete.
 var inputs = func() map[string]*tableReader {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
 	return map[string]*tableReader{
-		"report.html file": {merchants, func(p *webClient, text string) string {
-			return shownCells(p, p.sendReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>0")
+		"report.html file": {merchants, func(web *webClient, text string) string {
+			return shownCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>0")
 		}},
-		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(p *webClient, text string) string {
-			p.sendFile(200, "inspections", "i.csv", []byte(text))
-			// The same inspections were sent before, so nothing changes.
-			return shownCells(p, p.sendFile(200, "inspections", "i.csv", []byte(text)), "On the watch list now: 0. Changed: 0. Ended: 0. Rejected: 0.")
+		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(web *webClient, text string) string {
+			web.postFile(200, "inspections", "i.csv", []byte(text))
+			// The second upload changes nothing, so its result is the same for every format.
+			return shownCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "On the watch list now: 0. Changed: 0. Ended: 0. Rejected: 0.")
 		}},
-		"inbox.html values": {merchants, func(p *webClient, text string) string {
+		"inbox.html values": {merchants, func(web *webClient, text string) string {
 			if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
-				return "" // a browser sends no such text
+				return "" // a browser cannot submit such text
 			}
-			return between(p.t, p.send(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
+			return between(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
 		}},
 		"complaintparts.html note": nil, "complaintparts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
 		"edit.html source": nil, "edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
@@ -56,39 +55,39 @@ func TestEachInputForTablesIsTested(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var found []string
+	var fieldNames []string
 	for _, page := range pages {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, input := range inputPattern.FindAllSubmatch(text, -1) {
-			found = append(found, filepath.Base(page)+" "+string(input[1]))
+			fieldNames = append(fieldNames, filepath.Base(page)+" "+string(input[1]))
 		}
 	}
-	for _, name := range found {
-		if _, known := inputs[name]; !known {
+	for _, name := range fieldNames {
+		if _, ok := inputs[name]; !ok {
 			t.Errorf("%s accepts a file or a long text, but is missing in inputs", name)
 		}
 	}
 	for name := range inputs {
-		if !slices.Contains(found, name) {
+		if !slices.Contains(fieldNames, name) {
 			t.Errorf("%s is in inputs, but on no page", name)
 		}
 	}
 }
 
-// shownCells returns the cells that a page shows. It drops line numbers and sorts the cells,
-// because keys of JSON have no order.
-func shownCells(p *webClient, page string, also ...string) string {
-	p.t.Helper()
-	wantTexts(p.t, page, also...)
-	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(between(p.t, page, "The first rows are understood as: ", "</p>"), -1)
+// shownCells returns the cells in a page's preview. It drops line numbers and sorts the cells,
+// because JSON keys are unordered.
+func shownCells(web *webClient, page string, requiredTexts ...string) string {
+	web.t.Helper()
+	wantTexts(web.t, page, requiredTexts...)
+	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(between(web.t, page, "The first rows are understood as: ", "</p>"), -1)
 	slices.Sort(cells)
 	return strings.Join(cells, ", ")
 }
 
-// watchingNode is a node that records the tokens of the watched customers.
+// watchingNode records the tokens passed to WatchSubjects.
 type watchingNode struct {
 	*client.Client
 	tokens []string
@@ -103,18 +102,18 @@ func (c *watchingNode) WatchSubjects(ctx context.Context, kind risk.Kind, tokens
 }
 
 func TestEachPageReadsTablesInAllUsualForms(t *testing.T) {
-	member, _ := realNodes(t)
+	member, _ := startRealNodes(t)
 	n := &watchingNode{Client: member}
-	p := openConsole(t, n, "")
+	web := openConsole(t, n, "")
 	for name, reader := range inputs {
 		if reader == nil {
 			continue
 		}
-		want := reader.read(p, strings.Join(reader.table, "\n")+"\n")
+		want := reader.read(web, strings.Join(reader.table, "\n")+"\n")
 		watched := slices.Clone(n.tokens)
 		for variant, text := range tables.AllFormats(t, reader.table) {
-			if got := reader.read(p, text); got != want && got != "" || !slices.Equal(n.tokens, watched) {
-				t.Errorf("%s, %s: %s\nwant %s", name, variant, got, want)
+			if got := reader.read(web, text); got != want && got != "" || !slices.Equal(n.tokens, watched) {
+				t.Errorf("%s, %s: got %s\nwant %s", name, variant, got, want)
 			}
 		}
 	}

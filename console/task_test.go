@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// A task that reads a large workbook does not notice that the console is told to end.
-func TestConsoleEndsInMiddleOfFile(t *testing.T) {
-	tasks, never := newTaskSet(), make(chan struct{})
-	defer close(never)
-	tasks.start(func(context.Context, *task) (any, error) { <-never; return 0, nil })
-	ended := make(chan struct{})
-	go func() { tasks.shutdown(); close(ended) }()
+// Shutdown must not hang on a task that ignores cancellation, such as one parsing a large workbook.
+func TestShutdownDoesNotWaitForStuckTask(t *testing.T) {
+	tasks, blocked := newTaskSet(), make(chan struct{})
+	defer close(blocked)
+	tasks.start(func(context.Context, *task) (any, error) { <-blocked; return 0, nil })
+	done := make(chan struct{})
+	go func() { tasks.shutdown(); close(done) }()
 	select {
-	case <-ended:
+	case <-done:
 	case <-time.After(time.Minute):
-		t.Error("the console has not ended within a minute")
+		t.Error("shutdown did not return within a minute")
 	}
 }

@@ -8,7 +8,7 @@ import (
 func TestTimesAreShownRelativeToNow(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
 	english, chinese := locale{}, locale{chinese: true}
-	for _, c := range []struct {
+	for _, tc := range []struct {
 		at       time.Time
 		en, zh   string
 		left, by string
@@ -25,31 +25,31 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 		{now.AddDate(0, 0, 5), "in 5 days", "5 天后", "5 days left", "by 28 Dec 09:02"},
 		{now.AddDate(0, 3, 0), "23 Mar 2027", "2027 年 3 月 23 日", "90 days left", "by 23 Mar 2027 09:02"},
 	} {
-		left, _ := english.deadline(c.at, now)
-		if en, zh, by := english.relative(c.at, now), chinese.relative(c.at, now), english.deadlineTime(c.at, now); en != c.en || zh != c.zh || left != c.left || by != c.by {
-			t.Errorf("%s: %q, %q, %q, %q", c.at, en, zh, left, by)
+		left, _ := english.deadline(tc.at, now)
+		if en, zh, by := english.relative(tc.at, now), chinese.relative(tc.at, now), english.deadlineTime(tc.at, now); en != tc.en || zh != tc.zh || left != tc.left || by != tc.by {
+			t.Errorf("%s: unexpected texts %q, %q, %q, %q", tc.at, en, zh, left, by)
 		}
 	}
 }
 
-func TestDeadlineIsUrgentUnderDayAndMoreUnderHour(t *testing.T) {
+func TestDeadlineUrgency(t *testing.T) {
 	now := time.Now()
 	for timeLeft, want := range map[time.Duration]string{-time.Second: "bad", 59 * time.Minute: "bad", 61 * time.Minute: "warn", 23 * time.Hour: "warn", 25 * time.Hour: ""} {
 		if _, urgency := (locale{}).deadline(now.Add(timeLeft), now); urgency != want {
-			t.Errorf("%s: %q", timeLeft, urgency)
+			t.Errorf("%s left: unexpected urgency %q", timeLeft, urgency)
 		}
 	}
 }
 
-func TestAmountsHaveSeparatorsAndUnitOfLanguage(t *testing.T) {
-	for _, c := range []struct {
+func TestMoneyFormat(t *testing.T) {
+	for _, tc := range []struct {
 		chinese  bool
 		minor    int64
 		currency string
 		want     string
 	}{{false, 1_800_000, "CNY", "18,000.00 CNY"}, {true, 1_800_000, "CNY", "18,000.00 元"}, {true, 5_000, "JPY", "5,000 JPY"}} {
-		if got := (locale{c.chinese}).money(c.minor, c.currency); got != c.want {
-			t.Errorf("%+v: %q", c, got)
+		if got := (locale{tc.chinese}).money(tc.minor, tc.currency); got != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
 		}
 	}
 }

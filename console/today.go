@@ -279,8 +279,8 @@ func (c *Console) todayPage(v *visit) error {
 	page.Hub = isHub
 	tasks.silent = silentNodes(page.nodes)
 	inbox, notices := c.splitNotices(entries)
-	page.Waiting, page.Entries = firstRows(append(c.waitingRows(v, inbox, now), v.hubRows(&tasks)...)), v.allEntriesText(len(inbox)+tasks.count())
-	page.Notices = firstRows(c.waitingRows(v, notices, now))
+	page.Waiting, page.Entries = mostUrgentRows(append(c.waitingRows(v, inbox, now), v.hubRows(&tasks)...)), v.allEntriesText(len(inbox)+tasks.count())
+	page.Notices = mostUrgentRows(c.waitingRows(v, notices, now))
 	if role == roleHub {
 		c.countTasks(entries, tasks.count())
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// memoryLedger is a ledger in memory, with a leaf for each second. It counts the leaves that were
-// read.
+// memoryLedger is an in-memory ledger with one leaf per second. It counts the leaves that it
+// serves.
 type memoryLedger struct {
 	leaves       [][]byte
 	bodies       []risk.Body // returned for every leaf
 	servedLeaves atomic.Uint64
-	release      chan struct{} // until it is closed, only the newest leaves are returned
+	release      chan struct{} // if set, reads of older leaves block until it is closed
 }
 
 func (l *memoryLedger) Close() {}
@@ -42,17 +42,17 @@ func (l *memoryLedger) Leaves(ctx context.Context, from, size uint64, visit func
 	return visit(from, l.leaves[from:size])
 }
 
-// grow adds leaves, each of which switches a rule or reports two identifiers in one case.
-func (l *memoryLedger) grow(t *testing.T, begin int64, n int) {
+// grow appends n leaves. They alternate between switching a rule and reporting two identifiers.
+func (l *memoryLedger) grow(t *testing.T, startMs int64, n int) {
 	t.Helper()
 	_, key, _ := ed25519.GenerateKey(nil)
 	for range n {
 		i := int64(len(l.leaves))
-		command := &risk.Command{Author: risk.ID{1}, Time: begin, NotAfter: begin + 1000, Params: &risk.SwitchRule{Version: 1, Rule: "large", Millis: 1000}}
-		leaf := &risk.Leaf{At: begin + 1000*i, Outcomes: []risk.Outcome{}}
+		command := &risk.Command{Author: risk.ID{1}, Time: startMs, NotAfter: startMs + 1000, Params: &risk.SwitchRule{Version: 1, Rule: "large", Millis: 1000}}
+		leaf := &risk.Leaf{At: startMs + 1000*i, Outcomes: []risk.Outcome{}}
 		if i%2 == 1 {
 			command.Params = &risk.Listings{}
-			item := risk.Item{Op: risk.ItemPublish, Commitment: risk.Hash{1}, Kind: risk.KindMerchant, Code: 12, Level: 1, List: risk.ListBlack, Expiry: begin + 1e9, SourceDate: begin, Origin: risk.Origin{Kind: risk.OriginOwn}}
+			item := risk.Item{Op: risk.ItemPublish, Commitment: risk.Hash{1}, Kind: risk.KindMerchant, Code: 12, Level: 1, List: risk.ListBlack, Expiry: startMs + 1e9, SourceDate: startMs, Origin: risk.Origin{Kind: risk.OriginOwn}}
 			command.Items = []risk.Item{item, {Op: risk.ItemAlso, Commitment: risk.Hash{2}, Kind: risk.KindPhone}}
 			leaf.Outcomes = []risk.Outcome{{Status: risk.Created}, {Status: risk.Created}}
 		}
@@ -68,63 +68,63 @@ func (l *memoryLedger) grow(t *testing.T, begin int64, n int) {
 }
 
 func TestEachEntryOfLedgerIsCountedOnce(t *testing.T) {
-	const begin = 1_790_000_000_000
+	const startMs = 1_790_000_000_000
 	l := &memoryLedger{}
-	l.grow(t, begin, 10_000)
-	var day ledgerCounter
-	run := func(f func()) { go f() }
+	l.grow(t, startMs, 10_000)
+	var counter ledgerCounter
+	spawn := func(f func()) { go f() }
 	open := func() (leafReader, error) { return l, nil }
-	since := int64(begin + 9_000*1000) // the last 1,000 leaves
+	since := int64(startMs + 9_000*1000) // the last 1,000 leaves
 	countNewLeaves := func() ledgerCounts {
 		t.Helper()
-		day.startReading(t.Context(), run, since, open)
-		state := day.waitForCounts(since, time.Minute)
+		counter.startReading(t.Context(), spawn, since, open)
+		state := counter.waitForCounts(since, time.Minute)
 		if state.err != nil || !state.hasOldest || !state.hasNewest {
-			t.Fatalf("%+v", state)
+			t.Fatalf("counting is incomplete: %+v", state)
 		}
 		return state.ledgerCounts
 	}
 	counts := countNewLeaves()
 	if counts.leaves != 1000 || counts.listings[listingKey{risk.ID{1}, 12}].Created != 1000 || len(counts.rules) != 500 || counts.rules[0].leaf != 9998 {
-		t.Errorf("%d leaves, %d rules, %+v", counts.leaves, len(counts.rules), counts.listings)
+		t.Errorf("got %d leaves, %d rule events, listings %+v; want 1000, 500, and 1000 created", counts.leaves, len(counts.rules), counts.listings)
 	}
 	if served := l.servedLeaves.Load(); served > 4000 {
-		t.Errorf("%d leaves were read for 1,000", served)
+		t.Errorf("read %d leaves to count 1000, want at most 4000", served)
 	}
 	l.servedLeaves.Store(0)
-	l.grow(t, begin, 100)
+	l.grow(t, startMs, 100)
 	if counts = countNewLeaves(); counts.leaves != 1100 || l.servedLeaves.Load() != 100 {
-		t.Errorf("%d leaves, %d were read for 100 new ones", counts.leaves, l.servedLeaves.Load())
+		t.Errorf("counted %d leaves and read %d; want 1100 and 100", counts.leaves, l.servedLeaves.Load())
 	}
 }
 
 func TestCountsAreShownWhileLedgerIsRead(t *testing.T) {
-	const begin = 1_790_000_000_000
+	const startMs = 1_790_000_000_000
 	l := &memoryLedger{release: make(chan struct{})}
-	l.grow(t, begin, 5000)
-	var day ledgerCounter
-	run, open := func(f func()) { go f() }, func() (leafReader, error) { return l, nil }
-	day.startReading(t.Context(), run, begin, open)
-	state := day.waitForCounts(begin, 50*time.Millisecond)
+	l.grow(t, startMs, 5000)
+	var counter ledgerCounter
+	spawn, open := func(f func()) { go f() }, func() (leafReader, error) { return l, nil }
+	counter.startReading(t.Context(), spawn, startMs, open)
+	state := counter.waitForCounts(startMs, 50*time.Millisecond)
 	for range 100 {
 		if state.leaves > 0 {
 			break
 		}
-		state = day.waitForCounts(begin, 50*time.Millisecond)
+		state = counter.waitForCounts(startMs, 50*time.Millisecond)
 	}
-	if state.err != nil || state.hasOldest || state.leaves == 0 || state.leaves == 5000 || state.newest != begin+4999*1000 {
-		t.Errorf("%d leaves up to %d, back %v, %v", state.leaves, state.newest, state.hasOldest, state.err)
+	if state.err != nil || state.hasOldest || state.leaves == 0 || state.leaves == 5000 || state.newest != startMs+4999*1000 {
+		t.Errorf("got %d leaves, newest %d, hasOldest %v, err %v; want a partial count", state.leaves, state.newest, state.hasOldest, state.err)
 	}
 	close(l.release)
-	if state = day.waitForCounts(begin, time.Minute); state.err != nil || !state.hasOldest || !state.hasNewest || state.leaves != 5000 {
-		t.Errorf("then %d leaves, back %v, new %v, %v", state.leaves, state.hasOldest, state.hasNewest, state.err)
+	if state = counter.waitForCounts(startMs, time.Minute); state.err != nil || !state.hasOldest || !state.hasNewest || state.leaves != 5000 {
+		t.Errorf("got %d leaves, hasOldest %v, hasNewest %v, err %v; want all 5000", state.leaves, state.hasOldest, state.hasNewest, state.err)
 	}
 }
 
 func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 	l := &memoryLedger{}
 	l.grow(t, 1_790_000_000_000, 10)
-	var day ledgerCounter
+	var counter ledgerCounter
 	isDown := true
 	open := func() (leafReader, error) {
 		if isDown {
@@ -132,29 +132,29 @@ func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 		}
 		return l, nil
 	}
-	run := func(f func()) { go f() }
-	day.startReading(t.Context(), run, 1, open)
-	if state := day.waitForCounts(1, time.Minute); state.err == nil || state.hasOldest {
-		t.Errorf("%+v", state)
+	spawn := func(f func()) { go f() }
+	counter.startReading(t.Context(), spawn, 1, open)
+	if state := counter.waitForCounts(1, time.Minute); state.err == nil || state.hasOldest {
+		t.Errorf("unexpected state %+v", state)
 	}
 	isDown = false
-	day.startReading(t.Context(), run, 1, open)
-	if state := day.waitForCounts(1, time.Minute); state.err != nil || !state.hasOldest || state.leaves != 10 {
-		t.Errorf("%+v", state)
+	counter.startReading(t.Context(), spawn, 1, open)
+	if state := counter.waitForCounts(1, time.Minute); state.err != nil || !state.hasOldest || state.leaves != 10 {
+		t.Errorf("unexpected state %+v", state)
 	}
 }
 
-// UseLeaves makes the page of today read a ledger in memory.
+// UseLeaves makes the console read the given leaves instead of the node's ledger.
 func (c *Console) UseLeaves(leaves ...[]byte) {
 	c.newLeafReader = func() (leafReader, error) { return &memoryLedger{leaves: leaves}, nil }
 }
 
-// BlockLedger makes the console wait for the ledger until the returned function is called.
+// BlockLedger blocks the console's ledger reads until release is called.
 func (c *Console) BlockLedger() (release func()) {
-	held := make(chan struct{})
+	blocked := make(chan struct{})
 	c.newLeafReader = func() (leafReader, error) {
-		<-held
+		<-blocked
 		return &memoryLedger{}, nil
 	}
-	return func() { close(held) }
+	return func() { close(blocked) }
 }

@@ -20,7 +20,7 @@ func TestTrialShowsHowPaymentsEnded(t *testing.T) {
 		}
 	}
 	if widths != "stop 0% 25%|all 25% 75%|" || charts.Key[2].Text != "good customers: few" {
-		t.Errorf("the bar has %s and the key %v", widths, charts.Key)
+		t.Errorf("unexpected bar %s or legend %v", widths, charts.Key)
 	}
 	var rows []string
 	for _, b := range append(charts.ByAmount, charts.ByChannel...) {
@@ -30,6 +30,6 @@ func TestTrialShowsHowPaymentsEnded(t *testing.T) {
 		t.Error(got)
 	}
 	if (locale{}).newTrialCharts(&apiv1.Change{All: &apiv1.Tally{All: &apiv1.Count{Few: 1}}}) != nil {
-		t.Error("there is a chart of an unknown number")
+		t.Error("got a chart for a count of \"few\", want nil")
 	}
 }

@@ -8,23 +8,23 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// evenCounts returns the same counts for each hour: 1,000 payments, of which 10 had a verified
-// payer.
+// evenCounts returns identical counts for every hour: 1,000 payments, 10 of them with the advice
+// step_up.
 func evenCounts(now time.Time, days int) *apiv1.CountPaymentsResponse {
-	out := &apiv1.CountPaymentsResponse{}
+	counts := &apiv1.CountPaymentsResponse{}
 	last := now.UnixMilli() - now.UnixMilli()%hourMillis
-	for at := last - int64(days)*dayMillis; at <= last; at += hourMillis {
-		out.Hours = append(out.Hours, &apiv1.PaymentHour{AtMs: at, Allow: 990, StepUp: 10})
+	for hourMs := last - int64(days)*dayMillis; hourMs <= last; hourMs += hourMillis {
+		counts.Hours = append(counts.Hours, &apiv1.PaymentHour{AtMs: hourMs, Allow: 990, StepUp: 10})
 	}
-	out.SinceMs = out.Hours[0].AtMs
-	return out
+	counts.SinceMs = counts.Hours[0].AtMs
+	return counts
 }
 
 func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		days   int
-		change func(hours []*apiv1.PaymentHour) // the newest hour is the last one
+		modify func(hours []*apiv1.PaymentHour) // oldest hour first
 		want   string
 	}{
 		"as usual":               {8, func([]*apiv1.PaymentHour) {}, ""},
@@ -37,36 +37,36 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 		"the last hour has not ended":               {8, func(h []*apiv1.PaymentHour) { h[len(h)-1].Allow, h[len(h)-1].StepUp = 4, 0 }, ""},
 		"the node has counted for less than a week": {5, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 740 }, ""},
 	} {
-		in := evenCounts(now, c.days)
-		c.change(in.Hours)
+		counts := evenCounts(now, tc.days)
+		tc.modify(counts.Hours)
 		var got []string
-		for _, hour := range newPastHours(in, now).unusualHours() {
+		for _, hour := range newPastHours(counts, now).unusualHours() {
 			text, usual := hour.describe(locale{})
 			got = append(got, text+", "+usual)
 		}
-		if strings.Join(got, "|") != c.want {
-			t.Errorf("%s: %q", name, got)
+		if strings.Join(got, "|") != tc.want {
+			t.Errorf("%s: unexpected unusual hours %q", name, got)
 		}
 	}
 }
 
 func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
-	notes := func(days int) string {
-		in := evenCounts(now, days)
-		if len(in.Hours) > 30 {
-			in.Hours[len(in.Hours)-30].Deny = 240 // the day before
+	figuresText := func(days int) string {
+		counts := evenCounts(now, days)
+		if len(counts.Hours) > 30 {
+			counts.Hours[len(counts.Hours)-30].Deny = 240 // the day before
 		}
 		var texts []string
-		for _, f := range newPastHours(in, now).figures(locale{}) {
+		for _, f := range newPastHours(counts, now).figures(locale{}) {
 			texts = append(texts, f.Number+" "+f.Note)
 		}
 		return strings.Join(texts, "|")
 	}
-	if got := notes(9); got != "24,000 as many as a week ago|240 1.0% · usual: 1.0 to 2.0%" {
+	if got := figuresText(9); got != "24,000 as many as a week ago|240 1.0% · usual: 1.0 to 2.0%" {
 		t.Error(got)
 	}
-	if got := notes(1); got != "24,000 |240 1.0%" {
+	if got := figuresText(1); got != "24,000 |240 1.0%" {
 		t.Errorf("on the second day: %s", got)
 	}
 	empty := newPastHours(nil, now)
@@ -75,6 +75,6 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 	}
 	stopped, all := empty.charts(locale{}, nil)
 	if len(stopped.Columns) != 24 || len(all.Columns) != 24 || stopped.Columns[0].Below != "10:00" {
-		t.Errorf("%+v", stopped.Columns[0])
+		t.Errorf("want 24 columns starting at 10:00, got first column %+v", stopped.Columns[0])
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// sendFile sends a form that has a file. If the name of the file is empty, none is chosen.
-func (p *webClient) sendFile(want int, page, file string, text []byte, fields ...string) string {
-	p.t.Helper()
+// postFile posts a multipart form with one file. An empty file name means that no file is selected.
+func (web *webClient) postFile(wantStatus int, page, file string, text []byte, fields ...string) string {
+	web.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
 	for i := 0; i < len(fields); i += 2 {
 		if err := form.WriteField(fields[i], fields[i+1]); err != nil {
-			p.t.Fatal(err)
+			web.t.Fatal(err)
 		}
 	}
 	if file != "" {
@@ -23,24 +23,24 @@ func (p *webClient) sendFile(want int, page, file string, text []byte, fields ..
 			_, err = part.Write(text)
 		}
 		if err != nil {
-			p.t.Fatal(err)
+			web.t.Fatal(err)
 		}
 	}
 	if err := form.Close(); err != nil {
-		p.t.Fatal(err)
+		web.t.Fatal(err)
 	}
-	response, err := p.http.Post(p.root+page, form.FormDataContentType(), &body)
-	return p.readBody(want, response, err)
+	response, err := web.client.Post(web.root+page, form.FormDataContentType(), &body)
+	return web.readBody(wantStatus, response, err)
 }
 
-// Each page names its own limit, and accepts files below it.
+// Each page reports its own limit and accepts files below it.
 func TestTooLargeFilesAreRefusedWithLimit(t *testing.T) {
-	p := openConsole(t, &fakeNode{}, "inspections")
-	rows := func(bytes int) []byte {
-		return []byte("merchant,result\n" + strings.Repeat("0102/1,better\n", bytes/14))
+	web := openConsole(t, &fakeNode{}, "inspections")
+	fileOfSize := func(size int) []byte {
+		return []byte("merchant,result\n" + strings.Repeat("0102/1,better\n", size/14))
 	}
-	wantTexts(t, p.sendFile(400, "inspections", "a.csv", rows(9<<20)), "has more than 8 MiB")
-	wantTexts(t, p.sendFile(200, "inspections", "a.csv", append(rows(14), bytes.Repeat([]byte("\n"), 7<<20)...)), "&#34;better&#34; is no result")
-	wantTexts(t, p.sendFile(400, "rules/edit", "a.yaml", rows(3<<20), "do", "check"), "has more than 256 KiB")
-	wantTexts(t, p.sendFile(400, "rules/edit", "a.yaml", rows(300<<10), "do", "check"), "has more than 256 KiB")
+	wantTexts(t, web.postFile(400, "inspections", "a.csv", fileOfSize(9<<20)), "has more than 8 MiB")
+	wantTexts(t, web.postFile(200, "inspections", "a.csv", append(fileOfSize(14), bytes.Repeat([]byte("\n"), 7<<20)...)), "&#34;better&#34; is no result")
+	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(3<<20), "do", "check"), "has more than 256 KiB")
+	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(300<<10), "do", "check"), "has more than 256 KiB")
 }

@@ -18,47 +18,46 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// verifyView is the page on which an auditor verifies the ledger and the data that nodes store. It
-// has the last report.
+// verifyView is the page where an auditor verifies the ledger and the data stored on each node. It
+// shows the latest report.
 type verifyView struct {
 	Fault    *errorView          // why the last verification did not finish
-	Report   *verificationReport // nil if nothing was verified yet
+	Report   *verificationReport // nil if nothing has been verified yet
 	Good     bool
 	Verdict  verdict
-	Checked  []checkedPart
+	Checked  []verifiedAspect
 	Missing  string // names of nodes that could not be read
 	SignedBy string
 	Cosigned []string
 	Problems []problemView
 	Nodes    []nodeResult
-	Kept     string    // directory with the results
-	Task     *todo     // task for the auditor; nil if there is none
+	Kept     string    // directory that holds the results
+	Task     *todo     // what the auditor should do next, or nil
 	Done     bool      // the whole ledger is verified
 	News     *newsLine // nil if the ledger cannot be read
-	Reading  bool      // the newest entries are still being read
+	Reading  bool      // the newest entries are still loading
 }
 
-// checkedPart is a part of a verification, such as the signatures, with its result and an
-// explanation.
-type checkedPart struct{ Tone, Text, Why string }
+// verifiedAspect is the result of one aspect of a verification, such as the signatures.
+type verifiedAspect struct{ Tone, Text, Why string }
 
-// nodeResult is the result of a node, with the reason in plain words if its copy could not be read.
+// nodeResult is the result for one node. Why explains a failure.
 type nodeResult struct {
 	verifiedNode
 	Why string
 }
 
-// nodeResults returns the results of the nodes. If a node could not be reached, it adds an
-// explanation in plain words. All other errors stay as they are.
-func (l locale) nodeResults(nodes []verifiedNode) (list []nodeResult) {
+// nodeResults replaces connection errors with a plain explanation. Other errors are shown as they
+// are.
+func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
-		if n.Answer == answerMissing && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(words string) bool { return strings.Contains(n.Error, words) }) {
+		if n.Answer == answerMissing && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
 			result.Why = l.either("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
 		}
-		list = append(list, result)
+		results = append(results, result)
 	}
-	return list
+	return results
 }
 
 type problemView struct{ Text, Detail, Evidence string }
@@ -70,10 +69,10 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 		return errNotAuditor
 	}
 	h.mu.Lock()
-	number := h.verifyTask
+	taskID := h.verifyTask
 	h.mu.Unlock()
 	var taskErr error
-	if t := h.tasks.get(number); t != nil {
+	if t := h.tasks.get(taskID); t != nil {
 		if !t.hasEnded() {
 			return v.showProgress("Verify the ledger", t)
 		}
@@ -94,7 +93,7 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 	}
 	if lastReport != nil {
 		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.isGood(), v.nodesText(lastReport.Missing()), v.nodeText(lastReport.SignedBy), v.nodeResults(lastReport.Nodes)
-		page.Verdict, page.Checked = v.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), v.checkedParts(lastReport)
+		page.Verdict, page.Checked = v.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), v.verifiedAspects(lastReport)
 		for _, cosigner := range lastReport.Cosigned {
 			page.Cosigned = append(page.Cosigned, v.translate("%s at %s", v.nodeText(cosigner), formatTime(cosigner.AtMS)))
 		}
@@ -105,32 +104,32 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 	return v.show(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)
 }
 
-// verificationVerdict returns the result of a verification in a sentence. If there are no problems,
-// the sentence also says which copies of the ledger and how many newer entries were not checked. If
-// isSizeKnown is false, the number of newer entries is not known.
-func (l locale) verificationVerdict(r *verificationReport, newer uint64, isSizeKnown bool) verdict {
+// verificationVerdict summarizes a verification in one sentence. For a successful one, it also
+// mentions any nodes and newer entries that were not checked. unverifiedCount is meaningful only if
+// isSizeKnown is true.
+func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
 	if !r.isGood() {
 		return verdict{Text: l.translate("Something is wrong."), Why: l.either("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
 	}
-	out := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.Many(r.Size), l.entryNumbers(r.Size))}
-	switch missing, all := len(r.Missing()), len(r.Nodes); {
-	case missing == 0 && all > 0 && (newer > 0 || !isSizeKnown):
-		out.Why += fmt.Sprintf(l.either(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), all)
-	case missing == 0 && all > 0:
-		out.Why += fmt.Sprintf(l.either(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), all)
+	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.Many(r.Size), l.entryNumbers(r.Size))}
+	switch missing, nodeCount := len(r.Missing()), len(r.Nodes); {
+	case missing == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
+		result.Why += fmt.Sprintf(l.either(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
+	case missing == 0 && nodeCount > 0:
+		result.Why += fmt.Sprintf(l.either(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
 	case missing > 0:
-		out.Text += fmt.Sprintf(l.either(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), missing, all)
+		result.Text += fmt.Sprintf(l.either(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), missing, nodeCount)
 	}
 	if !isSizeKnown {
-		out.Why += l.either(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
-	} else if newer > 0 {
-		out.Text += fmt.Sprintf(l.either(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.Many(newer))
+		result.Why += l.either(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
+	} else if unverifiedCount > 0 {
+		result.Text += fmt.Sprintf(l.either(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.Many(unverifiedCount))
 	}
-	return out
+	return result
 }
 
-// entryNumbers returns a text with the first and the last number of the entries. The last number is
-// one less than the number of entries, because the first entry is 0.
+// entryNumbers formats the range of entry numbers in a ledger of the given size. Numbering starts
+// at 0.
 func (l locale) entryNumbers(size uint64) string {
 	if size < 2 {
 		return ""
@@ -138,9 +137,9 @@ func (l locale) entryNumbers(size uint64) string {
 	return fmt.Sprintf(l.either(" (numbers 0 to %d)", "（编号 0 至 %d）"), size-1)
 }
 
-// checkedParts returns the parts of a verification with their results. It returns nil if the ledger
-// did not pass.
-func (l locale) checkedParts(r *verificationReport) []checkedPart {
+// verifiedAspects returns the result of each aspect of a verification, or nil if the ledger did not
+// pass.
+func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	if !r.Passed {
 		return nil
 	}
@@ -157,7 +156,7 @@ func (l locale) checkedParts(r *verificationReport) []checkedPart {
 	if copies < len(r.Nodes) {
 		tone = "warn"
 	}
-	return []checkedPart{
+	return []verifiedAspect{
 		{"good", explain.Many(r.Size) + l.either(" signatures", " 个签名"), l.either("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
 		{"good", explain.Many(r.Size) + l.either(" decisions", " 项处理结果"), l.either("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
 		{"good", l.either("One history", "账本唯一"), history},
@@ -165,7 +164,7 @@ func (l locale) checkedParts(r *verificationReport) []checkedPart {
 	}
 }
 
-// verify starts a verification, unless one is running.
+// verify starts a verification, unless one is already running.
 func (h *auditHandlers) verify(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -173,50 +172,52 @@ func (h *auditHandlers) verify(v *visit) error {
 	if h.resultsDir == "" {
 		return errNotAuditor
 	}
-	anew := v.PostForm.Get("anew") != ""
+	fromScratch := v.PostForm.Get("anew") != ""
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t := h.tasks.get(h.verifyTask); t == nil || t.hasEnded() {
-		l := v.locale
-		h.verifyTask = h.tasks.start(func(ctx context.Context, t *task) (any, error) { return nil, h.runVerification(ctx, t, l, anew) })
+		lang := v.locale
+		h.verifyTask = h.tasks.start(func(ctx context.Context, t *task) (any, error) {
+			return nil, h.runVerification(ctx, t, lang, fromScratch)
+		})
 	}
 	return v.redirect("verify")
 }
 
-func (h *auditHandlers) runVerification(ctx context.Context, t *task, l locale, anew bool) error {
+func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang locale, fromScratch bool) error {
 	ledger, err := h.openLedger()
 	if err != nil {
 		return err
 	}
 	defer ledger.Close()
-	nodes, _ := ledger.Nodes(ctx) // only for names, so an error does no harm
+	nodes, _ := ledger.Nodes(ctx) // needed only for names, so errors are ignored
 	audit.LimitMemory()
 	report := &verificationReport{BeganMS: wallclock.Now().UnixMilli()}
-	showEntries := func(done, of uint64) {
-		t.setProgress(progress{Text: l.translate("Checking each entry of the ledger."), Done: done, Total: of})
+	showEntries := func(done, total uint64) {
+		t.setProgress(progress{Text: lang.translate("Checking each entry of the ledger."), Done: done, Total: total})
 	}
-	showRecords := func(done, of int) {
-		t.setProgress(progress{Text: l.translate("The ledger is right. The copy of each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(of)})
+	showRecords := func(done, total int) {
+		t.setProgress(progress{Text: lang.translate("The ledger is right. The copy of each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
 	}
 	showEntries(0, 0)
-	account, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showRecords(0, len(nodes)) },
-		Options: audit.Options{Keep: h.resultsDir, Anew: anew, Progress: showEntries, Checked: showRecords}})
+	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showRecords(0, len(nodes)) },
+		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntries, Checked: showRecords}})
 	if err != nil {
-		if _, isAccusation := toProblem(err); !isAccusation || account == nil || ctx.Err() != nil {
+		if _, isFinding := toProblem(err); !isFinding || outcome == nil || ctx.Err() != nil {
 			return err
 		}
 	}
-	report.addResults(account, err, nodes, h.node.Profile().HTTP)
+	report.addResults(outcome, err, nodes, h.node.Profile().HTTP)
 	report.EndedMS = wallclock.Now().UnixMilli()
 	if lastReport, err := loadLastReport(h.resultsDir); err == nil && lastReport != nil {
 		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.isGood()}}, lastReport.Earlier...)
 		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]
 	}
-	return errors.Join(report.saveEvidence(h.resultsDir, account.Alarms), report.save(h.resultsDir))
+	return errors.Join(report.saveEvidence(h.resultsDir, outcome.Alarms), report.save(h.resultsDir))
 }
 
-// report returns the last report, for files.
-func (h *auditHandlers) report() (*verificationReport, error) {
+// lastReport returns the latest report, or an error if there is none.
+func (h *auditHandlers) lastReport() (*verificationReport, error) {
 	if h.resultsDir == "" {
 		return nil, errNotAuditor
 	}
@@ -228,35 +229,35 @@ func (h *auditHandlers) report() (*verificationReport, error) {
 }
 
 func (h *auditHandlers) verifyCSV(v *visit) error {
-	r, err := h.report()
+	report, err := h.lastReport()
 	if err != nil {
 		return err
 	}
-	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
 	table := [][]string{{v.translate("Verified at"), v.translate("Ledger"), v.translate("Entries verified before"), v.translate("Ledger size"), v.translate("Root"), v.translate("Signed by"), v.translate("Node"), v.translate("Institution"),
 		v.translate("Ledger size of the node"), v.translate("Records"), v.translate("Result"), v.translate("Details")}}
 	add := func(node, institution, size, records, result, details string) {
-		table = append(table, []string{time.UnixMilli(r.EndedMS).Format(time.RFC3339), r.Origin, number(r.Before), number(r.Size), r.Root, v.nodeText(r.SignedBy), node, institution, size, records, result, details})
+		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, v.nodeText(report.SignedBy), node, institution, size, records, result, details})
 	}
-	for _, n := range r.Nodes {
-		add(n.Name, n.Institution, number(n.Size), number(n.Records), v.word(n.Answer), n.Error)
+	for _, n := range report.Nodes {
+		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), v.word(n.Answer), n.Error)
 	}
-	for _, p := range r.Problems {
-		if p.Kind != problemNode { // the rows of the nodes have these problems already
+	for _, p := range report.Problems {
+		if p.Kind != problemNode { // already listed in the nodes' rows
 			add(v.nodesText(p.Accused), "", "", "", v.problemText(&p), p.Text)
 		}
 	}
-	return v.sendCSV("verified-"+time.UnixMilli(r.EndedMS).Format(time.DateOnly), table)
+	return v.sendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
 }
 
-// sendEvidence sends a file with evidence. Anybody who knows the network's id can check it.
+// sendEvidence serves an evidence file. Anyone who knows the network's id can verify it.
 func (h *auditHandlers) sendEvidence(v *visit) error {
-	r, err := h.report()
+	report, err := h.lastReport()
 	if err != nil {
 		return err
 	}
 	name := v.PathValue("file")
-	if name == "" || !slices.ContainsFunc(r.Problems, func(p problem) bool { return p.Evidence == name }) {
+	if name == "" || !slices.ContainsFunc(report.Problems, func(p problem) bool { return p.Evidence == name }) {
 		return errNoPage
 	}
 	data, err := os.ReadFile(filepath.Join(h.resultsDir, name))
@@ -266,7 +267,7 @@ func (h *auditHandlers) sendEvidence(v *visit) error {
 	return v.sendFile(name, data)
 }
 
-// sendFile sends data that the browser saves as a file.
+// sendFile serves JSON data as a download.
 func (v *visit) sendFile(name string, data []byte) error {
 	v.w.Header().Set("Content-Type", "application/json")
 	v.w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)

@@ -11,30 +11,27 @@ import (
 )
 
 const (
-	// entriesPerStep is the number of entries that are read at a time.
+	// entriesPerStep is the number of ledger entries read per request.
 	entriesPerStep = bundleLeaves
-	// maxNewestEntries is the number of entries after which reading stops, even if there are older
-	// entries to read.
+	// maxNewestEntries limits how many recent entries are read in total.
 	maxNewestEntries = 4 * entriesPerStep
-	// newestMaxAge is the time for which the page can show the entries that were read last, while
-	// newer ones are being read.
+	// newestMaxAge is how long cached entries may be shown while fresh ones are loading.
 	newestMaxAge = time.Minute
 )
 
-// newestEntries has the entries of the last 24 hours. If the auditor's last good verification was
-// earlier, it has all entries since then.
+// newestEntries holds the ledger entries of the last 24 hours, or all entries since the auditor's
+// last successful verification if that is older.
 type newestEntries struct {
-	size     uint64        // size of the ledger
-	verified uint64        // number of entries that were verified by then
-	at       time.Time     // when the entries were read
-	lines    []*audit.Line // the newest first
-	cut      bool          // older entries were left out, because there are too many
-	unread   bool          // some entries could not be read
-	// earlier has older entries. Large reports are compared with them.
+	size          uint64        // size of the ledger
+	verifiedCount uint64        // entries covered by that verification
+	readAt        time.Time     // when the entries were read
+	lines         []*audit.Line // newest first
+	isTruncated   bool          // reading stopped at maxNewestEntries
+	readFailed    bool          // some entries could not be read
+	// earlier holds older entries, as a baseline for spotting unusually large reports.
 	earlier []*audit.Line
 }
 
-// ledgerSize returns the number of entries of the ledger.
 func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 	ledger, err := h.openLedger()
 	if err != nil {
@@ -49,20 +46,20 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 }
 
 // findNewest returns the newest entries of a ledger of the given size. Entries with many listings
-// take long to read. If reading takes longer than startWait, findNewest returns the entries that
-// were read last, or nil if these are too old.
+// are slow to read. After startWait, findNewest falls back to the cached entries, or to nil if they
+// are too old.
 func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
-	verified, _ := lastReport.previousSession(wallclock.Now())
-	verified = min(verified, size)
+	verifiedCount, _ := lastReport.previousSession(wallclock.Now())
+	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
-		return n != nil && n.verified == verified && time.Since(n.at) < newestMaxAge
+		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestMaxAge
 	}
 	newest := h.newest.value()
 	if !isUsable(newest) || newest.size != size {
 		newest, _ = h.newest.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
-			ctx, stop := context.WithTimeout(h.tasks.context, requestTimeout)
-			defer stop()
-			return h.readNewest(ctx, verified), nil
+			ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
+			defer cancel()
+			return h.readNewest(ctx, verifiedCount), nil
 		})(startWait)
 	}
 	if !isUsable(newest) {
@@ -71,10 +68,10 @@ func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) 
 	return newest
 }
 
-// readNewest reads the newest entries of the ledger. Verified is the number of entries that were
-// verified before.
-func (h *auditHandlers) readNewest(ctx context.Context, verified uint64) *newestEntries {
-	newest := &newestEntries{verified: verified, at: time.Now(), unread: true}
+// readNewest reads the newest ledger entries. verifiedCount is the number of entries already
+// verified.
+func (h *auditHandlers) readNewest(ctx context.Context, verifiedCount uint64) *newestEntries {
+	newest := &newestEntries{verifiedCount: verifiedCount, readAt: time.Now(), readFailed: true}
 	ledger, err := h.openLedger()
 	if err != nil {
 		return newest
@@ -84,48 +81,48 @@ func (h *auditHandlers) readNewest(ctx context.Context, verified uint64) *newest
 	if err != nil {
 		return newest
 	}
-	newest.size, newest.unread = checkpoint.Size, false
-	since, rest := newest.at.Add(-24*time.Hour), audit.Span{Until: checkpoint.Size}
-	for rest.Until > 0 {
-		if newest.cut = len(newest.lines) >= maxNewestEntries; newest.cut {
+	newest.size, newest.readFailed = checkpoint.Size, false
+	since, unreadSpan := newest.readAt.Add(-24*time.Hour), audit.Span{Until: checkpoint.Size}
+	for unreadSpan.Until > 0 {
+		if newest.isTruncated = len(newest.lines) >= maxNewestEntries; newest.isTruncated {
 			break
 		}
-		lines, older, err := ledger.Back(ctx, checkpoint, rest, audit.Filter{}, entriesPerStep, entriesPerStep)
-		if err != nil { // the page still shows its other parts
-			newest.unread = true
+		lines, older, err := ledger.Back(ctx, checkpoint, unreadSpan, audit.Filter{}, entriesPerStep, entriesPerStep)
+		if err != nil { // the rest of the page still works
+			newest.readFailed = true
 			break
 		}
-		// Stop at the last verified entry, but read at least the last 24 hours. If nothing is
-		// verified, 24 hours are enough.
+		// Stop at the first entry that is both verified and older than 24 hours. If nothing is
+		// verified, the age alone decides.
 		end := slices.IndexFunc(lines, func(line *audit.Line) bool {
-			return (line.Leaf < verified || verified == 0) && line.At.Before(since)
+			return (line.Leaf < verifiedCount || verifiedCount == 0) && line.At.Before(since)
 		})
-		rest = older
+		unreadSpan = older
 		if end >= 0 {
 			newest.lines, newest.earlier = append(newest.lines, lines[:end]...), lines[end:]
 			break
 		}
 		newest.lines = append(newest.lines, lines...)
 	}
-	newest.readEarlier(ctx, ledger, checkpoint, rest)
+	newest.readEarlier(ctx, ledger, checkpoint, unreadSpan)
 	return newest
 }
 
-// verificationTask returns the auditor's task. It returns nil if the whole ledger and the copies of
-// all nodes are verified. It also returns nil if the last verification has found problems, because
-// the page begins with these problems.
+// verificationTask returns the auditor's next task, or nil if the ledger and all nodes are
+// verified. It also returns nil if the last verification found problems, because the page already
+// leads with them.
 func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *todo {
 	task := &todo{Kind: v.either("Ledger", "账本"), Due: v.either("no deadline", "无期限"), Do: v.either("Verify", "核验")}
 	if lastReport == nil {
 		task.Text = v.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
 		return task
 	}
-	newer, missing := lastReport.countUnverified(size), lastReport.Missing()
+	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.Missing()
 	switch {
 	case !lastReport.Passed || !lastReport.isGood():
 		return nil
-	case newer > 0:
-		task.Text = v.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(newer))
+	case unverifiedCount > 0:
+		task.Text = v.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
 	case len(missing) > 0:
 		task.Kind, task.Text = v.either("Node", "节点"), fmt.Sprintf(v.either("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), v.nodesText(missing[:1]))
 		if len(missing) > 1 {
@@ -138,24 +135,24 @@ func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *t
 	return task
 }
 
-// ledgerNews says whether the newest entries of the ledger are as usual. It returns nil if they
+// ledgerNews returns a headline stating whether the newest entries look normal, or nil if they
 // could not be read.
 func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries, reporterNames nameMap) *newsLine {
-	if newest.unread {
+	if newest.readFailed {
 		return nil
 	}
 	now := v.now()
 	period := v.either("in the last 24 hours", "最近 24 小时")
-	if newest.cut {
+	if newest.isTruncated {
 		from := newest.lines[len(newest.lines)-1].At
 		period = fmt.Sprintf(v.either("since %s", "%s 以来"), v.formatDay(from, now)+" "+from.Format("15:04"))
 	} else if _, endedMS := lastReport.previousSession(now); endedMS != 0 {
-		ended := time.UnixMilli(endedMS)
-		switch age := now.Sub(ended); {
+		endedAt := time.UnixMilli(endedMS)
+		switch age := now.Sub(endedAt); {
 		case age > 24*time.Hour:
-			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relative(ended, now))
+			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relative(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relative(ended, now))
+			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relative(endedAt, now))
 		}
 	}
 	news := &entryCounts{}

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The auditor's start page says how much of the ledger is to be verified, and whether its newest
-// entries are as usual.
+// The auditor's start page shows how much of the ledger is unverified and whether the newest
+// entries look normal.
 func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	entry := func(leaf uint64, kind string, age time.Duration) *audit.Line {
 		newEntry := newLine(leaf, kind, audit.Phrase{})
@@ -23,21 +23,21 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	}
 	ledger := &fakeLedger{lines: []*audit.Line{entry(1, "activate_rules", time.Hour), entry(0, "found", 25*time.Hour)}, account: audit.Account{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	wantInOrder(t, p.read(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
-	if strings.Contains(p.read(200, "verify"), "Verify all again") {
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
+	if strings.Contains(web.get(200, "verify"), "Verify all again") {
 		t.Error("the page offers to repeat a verification before the first one")
 	}
 
-	p.send(200, "verify")
-	wantInOrder(t, p.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
+	web.post(200, "verify")
+	wantInOrder(t, web.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
 
 	refused := entry(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
 	ledger.lines = append([]*audit.Line{entry(3, "listings", time.Minute), refused}, ledger.lines...)
-	wantInOrder(t, p.read(200, "verify"), "Waiting for you", "Verify 2 new entries of the ledger", "last verification: just now", "no deadline",
+	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries of the ledger", "last verification: just now", "no deadline",
 		"The ledger was not as usual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
-	wantInOrder(t, p.read(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
+	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
 }
 
 func TestUnusuallyLargeReportIsShown(t *testing.T) {
@@ -48,26 +48,26 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	}
 	ledger := &fakeLedger{lines: []*audit.Line{newReport(3, 4, time.Hour), newReport(2, 200, 2*time.Hour), newReport(1, 6, 50*time.Hour), newReport(0, 1, 51*time.Hour)}}
 	console.UseAuditLedger(t, ledger)
-	n := withAuditorRole(t, &fakeNode{})
-	n.profile.Reporter, n.profile.Institution = risk.ID{0xac}.String(), "Acme Bank"
-	n.institutions = []*apiv1.Institution{{Reporter: risk.ID{0xac}.String()}}
+	node := withAuditorRole(t, &fakeNode{})
+	node.profile.Reporter, node.profile.Institution = risk.ID{0xac}.String(), "Acme Bank"
+	node.institutions = []*apiv1.Institution{{Reporter: risk.ID{0xac}.String()}}
 	ledger.account = audit.Account{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
-	p := openConsole(t, n, "")
-	p.send(200, "verify")
-	wantInOrder(t, p.waitForPage("verify"), "The ledger was not as usual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
+	web := openConsole(t, node, "")
+	web.post(200, "verify")
+	wantInOrder(t, web.waitForPage("verify"), "The ledger was not as usual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
 	ledger.lines[2].Outcomes["created"] = 150
-	wantTexts(t, p.read(200, "verify"), "The ledger was as usual")
+	wantTexts(t, web.get(200, "verify"), "The ledger was as usual")
 }
 
 func TestOneNewEntryHasNoPlural(t *testing.T) {
 	ledger := &fakeLedger{lines: []*audit.Line{newLine(0, "found", audit.Phrase{})}, account: audit.Account{Report: &audit.Report{Size: 1}, Nodes: []audit.NodeReport{{Name: "n1", Size: 1}}}}
 	console.UseAuditLedger(t, ledger)
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	p.send(200, "verify")
-	p.waitForPage("verify")
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	web.post(200, "verify")
+	web.waitForPage("verify")
 	ledger.lines = append([]*audit.Line{newLine(1, "set_sealing_key", audit.Phrase{})}, ledger.lines...)
-	wantTexts(t, p.read(200, "verify"), "Verify 1 new entry of the ledger")
-	wantTexts(t, p.read(200, "ledger"), "set a sealing key")
+	wantTexts(t, web.get(200, "verify"), "Verify 1 new entry of the ledger")
+	wantTexts(t, web.get(200, "ledger"), "set a sealing key")
 }
 
 func TestLedgerSearchFindsAllCommandsOfGroup(t *testing.T) {
@@ -76,24 +76,24 @@ func TestLedgerSearchFindsAllCommandsOfGroup(t *testing.T) {
 		lines = append([]*audit.Line{newLine(uint64(i), kind, audit.Phrase{})}, lines...)
 	}
 	console.UseAuditLedger(t, &fakeLedger{lines: lines})
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	rows := func(page string, want ...string) {
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	wantEntries := func(page string, want ...string) {
 		t.Helper()
-		text := p.read(200, page)
+		text := web.get(200, page)
 		for i := range lines {
 			if isShown, isWanted := strings.Contains(text, fmt.Sprintf(`/ledger/%d">`, i)), slices.Contains(want, fmt.Sprint(i)); isShown != isWanted {
-				t.Errorf("%s has entry %d: %v, want %v", page, i, isShown, isWanted)
+				t.Errorf("%s: entry %d shown = %v, want %v", page, i, isShown, isWanted)
 			}
 		}
 	}
-	rows("ledger?kind=rules", "1", "3", "4")
-	rows("ledger?kind=others", "0", "5")
-	wantTexts(t, p.read(200, "ledger?kind=rules"), `<option value="rules" selected>All: Rules</option>`)
-	wantTexts(t, p.read(200, "ledger?kind=rules&lang=zh-CN"), "全部规则")
+	wantEntries("ledger?kind=rules", "1", "3", "4")
+	wantEntries("ledger?kind=others", "0", "5")
+	wantTexts(t, web.get(200, "ledger?kind=rules"), `<option value="rules" selected>All: Rules</option>`)
+	wantTexts(t, web.get(200, "ledger?kind=rules&lang=zh-CN"), "全部规则")
 }
 
-func TestPageOfSubjectLeadsAuditorToPastAnswers(t *testing.T) {
-	p := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	wantTexts(t, p.read(200, "about?subject="+someSubject), "/then?subject="+someSubject)
-	wantTexts(t, p.read(200, "then?subject="+someSubject), `value="phone" selected`)
+func TestSubjectPageLinksAuditorToPastAnswers(t *testing.T) {
+	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
+	wantTexts(t, web.get(200, "about?subject="+testSubject), "/then?subject="+testSubject)
+	wantTexts(t, web.get(200, "then?subject="+testSubject), `value="phone" selected`)
 }

@@ -14,86 +14,83 @@ import (
 )
 
 const (
-	// waitingRows is the largest number of rows in the list of tasks on the start page. The inbox
-	// has all entries.
-	waitingRows = 8
-	// maxRowsPerKind is the largest number of rows for entries of one kind. If there are more
-	// entries, the last of these rows stands for all that have no row.
+	// maxWaitingRows limits the task list on the start page. The inbox shows all entries.
+	maxWaitingRows = 8
+	// maxRowsPerKind limits the rows for one kind of inbox entry. If there are more entries, the
+	// last row summarizes the rest.
 	maxRowsPerKind = 3
-	// lapseWarning is the remaining time from which on a hold request (a request to keep the money
-	// of an order back) without an answer counts in the title of the start page.
+	// lapseWarning is how close to lapsing an unanswered hold request must be to count in the start
+	// page's title. A hold request asks an acquirer to withhold the money of an order.
 	lapseWarning = 2 * time.Hour
 )
 
-// waitingRow is a row of the list. The list is sorted by deadline and then by at, both in Unix ms.
+// waitingRow is a row of the task list. Rows are sorted by deadline, then by creation time. Both
+// are in Unix ms.
 type waitingRow struct {
 	todo
-	deadline, at int64
+	deadline, createdMs int64
 }
 
-// deadlineOf returns the deadline of an inbox entry, or zero if it has none. Some entries about
-// holds have the end of the hold as their time. That is a deadline only if the partner has asked
-// for a later end.
-func deadlineOf(e *apiv1.InboxEntry) int64 {
+// entryDeadline returns an inbox entry's deadline, or zero if it has none. For some entries about
+// holds, DueMs is merely the end of the hold and not a deadline for the user.
+func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if e.Hold != "" && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" {
 		return 0
 	}
 	return e.DueMs
 }
 
-// lookDeadline returns the time by which a person should look at an entry. That is its deadline or,
-// without one, some time from now that depends on the kind of entry.
-func lookDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
-	return cmp.Or(deadlineOf(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
+// effectiveDeadline returns the entry's deadline or, if it has none, a default that depends on its kind.
+func effectiveDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
+	return cmp.Or(entryDeadline(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
 }
 
-// waitingRows returns the rows for open entries.
+// waitingRows converts open inbox entries to rows.
 func (c *Console) waitingRows(v *visit, entries []*apiv1.InboxEntry, now time.Time) (rows []waitingRow) {
-	kinds := map[string][]*apiv1.InboxEntry{}
+	entriesByKind := map[string][]*apiv1.InboxEntry{}
 	for _, e := range entries {
-		kinds[e.What] = append(kinds[e.What], e)
+		entriesByKind[e.What] = append(entriesByKind[e.What], e)
 	}
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-		list := kinds[kind]
-		slices.SortStableFunc(list, func(a, b *apiv1.InboxEntry) int {
-			return cmp.Or(cmp.Compare(lookDeadline(a, now), lookDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
+	for _, kind := range slices.Sorted(maps.Keys(entriesByKind)) {
+		group := entriesByKind[kind]
+		slices.SortStableFunc(group, func(a, b *apiv1.InboxEntry) int {
+			return cmp.Or(cmp.Compare(effectiveDeadline(a, now), effectiveDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
 		})
-		ownRows := len(list)
+		individualRows := len(group)
 		switch {
-		case !lookupEntryKind(kind).hasOwnRows && len(list) > 1:
-			ownRows = 0
-		case len(list) > maxRowsPerKind:
-			ownRows = maxRowsPerKind - 1
+		case !lookupEntryKind(kind).hasOwnRows && len(group) > 1:
+			individualRows = 0
+		case len(group) > maxRowsPerKind:
+			individualRows = maxRowsPerKind - 1
 		}
-		for _, e := range list[:ownRows] {
+		for _, e := range group[:individualRows] {
 			rows = append(rows, c.singleEntryRow(v, e, now))
 		}
-		if grouped := list[ownRows:]; len(grouped) > 0 {
-			rows = append(rows, v.groupedEntriesRow(grouped, ownRows > 0, now))
+		if grouped := group[individualRows:]; len(grouped) > 0 {
+			rows = append(rows, v.groupedEntriesRow(grouped, individualRows > 0, now))
 		}
 	}
 	return rows
 }
 
-// firstRows returns the most urgent rows.
-func firstRows(rows []waitingRow) (list []todo) {
+// mostUrgentRows returns the most urgent rows.
+func mostUrgentRows(rows []waitingRow) (todos []todo) {
 	slices.SortStableFunc(rows, func(a, b waitingRow) int {
-		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.at, b.at))
+		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.createdMs, b.createdMs))
 	})
-	for _, row := range rows[:min(len(rows), waitingRows)] {
-		list = append(list, row.todo)
+	for _, row := range rows[:min(len(rows), maxWaitingRows)] {
+		todos = append(todos, row.todo)
 	}
-	return list
+	return todos
 }
 
-// newWaitingRow returns a row with the badge, deadline, waiting time and link of its first entry.
+// newWaitingRow returns a row with the badge, deadline, age and link of e.
 func (v *visit) newWaitingRow(e *apiv1.InboxEntry, now time.Time) waitingRow {
 	kind := lookupEntryKind(e.What)
-	return waitingRow{todo{Kind: v.withCount(kind.topic.badge, 0), DueMS: deadlineOf(e), Due: v.waitingTime(e.AtMs, now), Link: v.link(pageURL("inbox", url.Values{"what": {e.What}}))}, lookDeadline(e, now), e.AtMs}
+	return waitingRow{todo{Kind: v.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), Due: v.waitingTime(e.AtMs, now), Link: v.link(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
 }
 
-// waitingTime returns a text with the time that an entry has waited. The text is empty if since is
-// zero.
+// waitingTime formats how long an entry has been waiting. Zero yields "".
 func (l locale) waitingTime(since int64, now time.Time) string {
 	if since == 0 {
 		return ""
@@ -110,15 +107,14 @@ func (l locale) waitingTime(since int64, now time.Time) string {
 	return l.translate("just now")
 }
 
-// allEntriesText returns the text of the link to the whole inbox.
-func (l locale) allEntriesText(open int) string {
-	if open == 0 {
+// allEntriesText returns the text of the link to the full inbox.
+func (l locale) allEntriesText(openCount int) string {
+	if openCount == 0 {
 		return l.either("What was done", "已处理事项")
 	}
-	return l.withCount(phrase{"All %d, and what was done", "全部 %d 项及已处理"}, open)
+	return l.withCount(phrase{"All %d, and what was done", "全部 %d 项及已处理"}, openCount)
 }
 
-// singleEntryRow returns the row of one entry.
 func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Time) waitingRow {
 	l, kind, row := v.locale, lookupEntryKind(entry.What), v.newWaitingRow(entry, now)
 	row.Text, row.Do = l.describeEntry(entry), l.withCount(kind.button, 0)
@@ -147,60 +143,60 @@ func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Tim
 	return row
 }
 
-// joinWords joins the words that are not empty.
+// joinWords joins the non-empty words with commas.
 func (l locale) joinWords(words ...string) string {
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), l.either(", ", "，"))
 }
 
-// groupedEntriesRow returns one row for several entries of a kind. If hasMore is true, further
-// entries of that kind have rows of their own, and the text begins with "Others".
-func (v *visit) groupedEntriesRow(list []*apiv1.InboxEntry, hasMore bool, now time.Time) waitingRow {
-	l, row, n := v.locale, v.newWaitingRow(list[0], now), len(list)
-	row.Text, row.Do = l.withCount(lookupEntryKind(list[0].What).several, n), l.either("All", "全部")
-	if list[0].What == "payments_passed" {
-		row.Text, row.Link = v.passedPaymentsText(list), v.link("alerts")
+// groupedEntriesRow returns a single row for several entries of one kind. isRemainder means that
+// other entries of that kind have their own rows, so the text starts with "Others".
+func (v *visit) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool, now time.Time) waitingRow {
+	l, row, n := v.locale, v.newWaitingRow(entries[0], now), len(entries)
+	row.Text, row.Do = l.withCount(lookupEntryKind(entries[0].What).several, n), l.either("All", "全部")
+	if entries[0].What == "payments_passed" {
+		row.Text, row.Link = v.passedPaymentsText(entries), v.link("alerts")
 	}
-	if hasMore {
+	if isRemainder {
 		row.Text = l.either("Others: ", "其他：") + row.Text
 	}
 	sums := map[string]int64{}
-	for _, entry := range list {
+	for _, entry := range entries {
 		if entry.Amount != 0 {
 			sums[entry.Currency] += entry.Amount
 		}
 	}
-	if partner := list[0].Partner; partner != "" {
+	if partner := entries[0].Partner; partner != "" {
 		row.Details = append(row.Details, l.either("The first one: ", "最早一项：")+partner)
 	}
-	if takersText := l.claimSummary(list); takersText != "" {
+	if takersText := l.claimSummary(entries); takersText != "" {
 		row.Details = append(row.Details, takersText)
 	}
-	if row.Money = strings.Join(l.amounts(sums), " + "); row.Money != "" {
+	if row.Money = strings.Join(l.formatTotals(sums), " + "); row.Money != "" {
 		row.Money = l.either("Total ", "合计 ") + row.Money
 	}
 	return row
 }
 
-// shortMoney returns an amount as a short text. It leaves out a currency code that does not exist.
+// shortMoney formats an amount, omitting the currency code if it is not a known one.
 func (l locale) shortMoney(minor int64, currency string) string {
-	if _, known := risk.Currencies.Named(currency); !known {
+	if _, ok := risk.Currencies.Named(currency); !ok {
 		currency = ""
 	}
 	return strings.TrimSpace(l.money(minor, currency))
 }
 
-// amounts writes the sum of each currency, the largest number first.
-func (l locale) amounts(sums map[string]int64) (list []string) {
+// formatTotals formats the total for each currency, largest first.
+func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 	for _, currency := range slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
 		return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b))
 	}) {
-		list = append(list, l.shortMoney(sums[currency], currency))
+		texts = append(texts, l.shortMoney(sums[currency], currency))
 	}
-	return list
+	return texts
 }
 
-// countLapsing counts the hold requests that lapse soon and that no colleague has taken. An allowed
-// request counts too, until the money is held.
+// countLapsing counts the unclaimed hold requests that lapse soon. This includes approved requests
+// whose money has not been withheld yet.
 func countLapsing(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {
 		if canLapse(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(lapseWarning).UnixMilli() {

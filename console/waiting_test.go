@@ -9,38 +9,39 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The list is sorted by deadline. That includes an allowed hold for which no money is held yet.
+// The list is sorted by deadline, including that of an approved hold whose money has not been
+// withheld yet.
 func TestAllowedHoldsComeFirstAndPayeesCountOnce(t *testing.T) {
 	now := time.Now()
-	n := busyNode(now)
+	node := busyNode(now)
 	due := now.Add(10*time.Minute + 30*time.Second).UnixMilli()
-	n.inbox = []*apiv1.InboxEntry{
+	node.inbox = []*apiv1.InboxEntry{
 		{Id: "a", What: "payments_passed", State: "new", Payments: 3, Listing: "41.7"},
 		{Id: "b", What: "payments_passed", State: "new", Payments: 2, Listing: "42.0"},
 		{Id: "c", What: "payments_passed", State: "new", Payments: 2, Listing: "43.0"},
 		{Id: "d", What: "hold_allowed", State: "new", Hold: "b1", Partner: "member-2", Outcome: "asked", DueMs: due, AtMs: now.Add(-6 * time.Minute).UnixMilli()}}
-	for i := range n.inbox[:3] {
-		n.alerts = append(n.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: n.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
+	for i := range node.inbox[:3] {
+		node.alerts = append(node.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: node.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
-	p := openConsole(t, n, "inbox")
-	wantInOrder(t, p.readWhole("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
-	wantTexts(t, p.read(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
-	n.inbox = n.inbox[:2]
-	wantInOrder(t, p.readWhole("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
+	web := openConsole(t, node, "inbox")
+	wantInOrder(t, web.getLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
+	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
+	node.inbox = node.inbox[:2]
+	wantInOrder(t, web.getLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
 }
 
-func TestAlertsNameOrdersAndLeadToPayee(t *testing.T) {
-	n := &fakeNode{}
+func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {
+	node := &fakeNode{}
 	for i := range uint64(11) {
-		n.alerts = append(n.alerts, alert(i+1, fmt.Sprint("T-", i), "listed", ""))
+		node.alerts = append(node.alerts, newAlert(i+1, fmt.Sprint("T-", i), "listed", ""))
 	}
-	n.alerts[10].TransactionId, n.alerts[10].AdviceThen = "", "step_up"
-	p := openConsole(t, n, "")
-	wantInOrder(t, p.read(200, "alerts"), "even if its payer had to be verified", "without an order number", ">T-9<", ">T-1<", "All of its payments", "about?subject="+someSubject)
+	node.alerts[10].TransactionId, node.alerts[10].AdviceThen = "", "step_up"
+	web := openConsole(t, node, "")
+	wantInOrder(t, web.get(200, "alerts"), "even if its payer had to be verified", "without an order number", ">T-9<", ">T-1<", "All of its payments", "about?subject="+testSubject)
 	for _, address := range []string{"alerts?lang=zh-CN", "alerts/41.7"} {
-		page := p.read(200, address)
+		page := web.get(200, address)
 		if wantTexts(t, page, "无订单号", "已通过金额"); strings.Contains(page, "已放行") {
-			t.Errorf("%s calls a payment allowed whose payer had to be verified", address)
+			t.Errorf("%s labels a step_up payment as allowed", address)
 		}
 	}
 }

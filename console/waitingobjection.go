@@ -11,15 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// objectionAtHub returns the inbox entry about an objection that this institution has passed to the
-// hub, or nil if there is none. The ledger has no complaint until the hub opens it, so a page can
-// show only this entry.
-func (c *Console) objectionAtHub(ctx context.Context, complaint string) *apiv1.InboxEntry {
-	if _, tab := c.findMenuEntry("inbox"); tab == "" || complaint == "" {
+// objectionAtHub returns the inbox entry for an objection that this institution forwarded to the
+// hub, or nil. Until the hub opens the complaint, this entry is the only record of it.
+func (c *Console) objectionAtHub(ctx context.Context, complaintID string) *apiv1.InboxEntry {
+	if _, tab := c.findMenuEntry("inbox"); tab == "" || complaintID == "" {
 		return nil
 	}
-	entries, err := c.inboxEntries(ctx, true) // all entries, because a colleague can have settled this one
-	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaint })
+	entries, err := c.inboxEntries(ctx, true) // includes entries that a colleague has closed
+	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID })
 	if err != nil || index < 0 {
 		return nil
 	}
@@ -33,13 +32,12 @@ func (v *visit) showWaitingObjection(e *apiv1.InboxEntry) error {
 	return v.show(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }
 
-// objectionLink returns the page on which a person objects to the listings. It leaves out listings
-// that have ended, that have an open complaint, or about which the law forbids telling the person.
-// The result is empty if no listing is left. It is also empty for an auditor, who takes no
-// objections.
-func (c *Console) objectionLink(list []*apiv1.Listing) string {
+// objectionLink returns the URL of the form for objecting to the listings. It skips listings that
+// have ended, already have a complaint, or must by law be kept secret from the subject. It returns
+// "" if none remain or if the user is an auditor.
+func (c *Console) objectionLink(listings []*apiv1.Listing) string {
 	query := url.Values{}
-	for _, l := range list {
+	for _, l := range listings {
 		if !hasEnded(l) && l.Complaint == "" && !risk.IsSecretRisk(l.Code) {
 			query.Add("listing", l.Id)
 		}
