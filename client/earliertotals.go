@@ -156,7 +156,7 @@ func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.Earli
 // not see them, because they cover all institutions. isUnreadable is true if the ledger has a hash
 // but no matching totals can be decrypted.
 func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
-	ledger, hasLedger := node.(committedNode)
+	ledger, hasLedger := node.(commitmentNode)
 	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, false, nil
 	}

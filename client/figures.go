@@ -21,14 +21,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MonthNode returns the closed days of institutions. An institution closes a day when it reports
-// the figures of its payments on that day. [Client] implements MonthNode.
+// MonthNode is the part of [Client] that fetches closed days. A closed day is an institution's
+// final, encrypted payment statistics for one day.
 type MonthNode interface {
 	KeptDays(ctx context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error)
 	Profile() *Profile
 }
 
-// FigureNode returns and stores closed days. [Client] implements FigureNode.
+// FigureNode is the part of [Client] that fetches and stores closed days.
 type FigureNode interface {
 	SealingNode
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
@@ -36,14 +36,13 @@ type FigureNode interface {
 	KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error
 }
 
-// KeptDays returns the newest version of each closed day that the node has, still encrypted. If
-// ownOnly is set, it leaves out the days of other institutions, which only the hub and auditors can
-// read.
+// KeptDays returns the latest version of each closed day on the node, still encrypted. If ownOnly
+// is set, it omits other institutions' days, which only the hub and auditors can read.
 func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (days []*apiv1.ClosedDay, err error) {
-	in := &apiv1.ListDaysRequest{From: from, To: to, Own: ownOnly}
+	request := &apiv1.ListDaysRequest{From: from, To: to, Own: ownOnly}
 	for {
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDaysResponse, error) {
-			return apiv1.NewFiguresClient(conn).ListDays(ctx, in)
+			return apiv1.NewFiguresClient(conn).ListDays(ctx, request)
 		})
 		if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
 			return nil, errors.New("endpoint: the node does not keep closed days; update it")
@@ -54,11 +53,11 @@ func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (d
 		if days = append(days, out.Days...); out.Next == "" {
 			return days, nil
 		}
-		in.After = out.Next
+		request.After = out.Next
 	}
 }
 
-// KeepDays stores closed days on the institution's node, which passes them to the hub.
+// KeepDays stores closed days on our node, which forwards them to the hub.
 func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 	_, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.KeepDaysResponse, error) {
 		return apiv1.NewFiguresClient(conn).KeepDays(ctx, &apiv1.KeepDaysRequest{Days: days})
@@ -66,10 +65,9 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 	return err
 }
 
-// Days decrypts closed days, and returns all days that are valid and readable. The result unread
-// has a remark for each other day. Such a day is invalid, or was encrypted for other readers, for
-// example before an auditor joined.
-func Days(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unread []figures.Remark, err error) {
+// Days decrypts closed days. It returns a remark in unreadable for each day that is invalid or was
+// not encrypted for us, for example because we joined later as an auditor.
+func Days(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
 	}
@@ -80,19 +78,18 @@ func Days(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, 
 	for _, day := range closedDays {
 		decrypted, err := decryptDay(day, keys)
 		if err != nil {
-			unread = append(unread, figures.Remark{Institution: day.Institution, From: day.Date, To: day.Date})
+			unreadable = append(unreadable, figures.Remark{Institution: day.Institution, From: day.Date, To: day.Date})
 			continue
 		}
 		days = append(days, *decrypted)
 	}
-	return days, unread, nil
+	return days, unreadable, nil
 }
 
-// CommitDays records in the ledger the hashes of the institution's closed days in a time span,
-// except hashes that the ledger already has. It returns the number of new hashes. The network must
-// have protocol 7.
-func CommitDays(ctx context.Context, node FigureNode, to Sender, from, until string) (int, error) {
-	ledger, ok := node.(committedNode)
+// CommitDays writes the missing hashes of our closed days in a date range to the ledger, and
+// returns how many it wrote. It requires protocol 7.
+func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until string) (int, error) {
+	ledger, ok := node.(commitmentNode)
 	if !ok {
 		return 0, nil
 	}
@@ -114,16 +111,16 @@ func CommitDays(ctx context.Context, node FigureNode, to Sender, from, until str
 			p.Days = append(p.Days, risk.DayCommitment{Day: risk.DayNumber(days[i].Date), Version: uint16(days[i].Version), Hash: hash})
 		}
 	}
-	for part := range slices.Chunk(p.Days, risk.MaxDaysAtOnce) {
-		if _, err := to.Do(ctx, &risk.CloseDays{Days: part}, nil, nil); err != nil {
+	for batch := range slices.Chunk(p.Days, risk.MaxDaysAtOnce) {
+		if _, err := sender.Do(ctx, &risk.CloseDays{Days: batch}, nil, nil); err != nil {
 			return 0, err
 		}
 	}
 	return len(p.Days), nil
 }
 
-// committedNode returns the hashes of closed days in the ledger. [Client] implements committedNode.
-type committedNode interface {
+// commitmentNode is the part of [Client] that reads the hashes of closed days from the ledger.
+type commitmentNode interface {
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
 }
@@ -154,8 +151,7 @@ func decryptDay(closedDay *apiv1.ClosedDay, keys [][]byte) (*figures.Day, error)
 	if day.Date != closedDay.Date || day.Version != int(closedDay.Version) {
 		return nil, errors.New("date: the content is of another day or version")
 	}
-	// The encrypted text could name any institution. The node knows which institution has really
-	// sent the day.
+	// The decrypted content could claim any institution, so use the sender that the node recorded.
 	day.Institution, day.ClosedAt = closedDay.Institution, closedDay.ClosedAtMs
 	return day, day.Valid()
 }
@@ -165,23 +161,23 @@ type Closing struct {
 	Date     string `json:"date"`
 	Version  int    `json:"version"`
 	Payments int64  `json:"payments"`
-	Before   int64  `json:"payments_before"` // payments in the previous version; zero if there is none
+	Before   int64  `json:"payments_before"` // in the previous version, or zero
 	State    string `json:"state"`           // closed, corrected, unchanged, sealed again or differs
-	// Amounts are the sums of the day by currency. AmountsBefore are the sums of the previous version.
+	// Amounts and AmountsBefore are the totals by currency of the new and the previous version.
 	Amounts       []figures.Sum `json:"amounts"`
 	AmountsBefore []figures.Sum `json:"amounts_before"`
-	// LacksWalletNames means that the day is unchanged, but was closed without the names of wallets
-	// that the new figures have. A correction adds them.
+	// LacksWalletNames means that the figures are unchanged, except that the stored version has no
+	// wallet names. A correction adds them.
 	LacksWalletNames bool `json:"lacks_wallet_names,omitempty"`
 }
 
-// CloseDays closes days of the own institution.
+// CloseDays encrypts and stores our institution's figures for the given days.
 //
-// A day that was closed before with other figures needs a correction. If correct is not set, CloseDays then closes
-// none of the days, and returns the state "differs" for this day. If correct is set, CloseDays also encrypts
-// unchanged days again, for the institutions that are allowed to read them now.
+// If a day was already closed with different figures, the result depends on correct. If it is
+// false, nothing is stored and that day gets the state "differs". If it is true, the day gets a new
+// version, and unchanged days are re-encrypted for the current readers.
 //
-// Names of wallets must come from a [WalletNamer].
+// Wallet names must come from a [WalletNamer].
 func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct bool, now time.Time) ([]Closing, error) {
 	if err := validateDays(days, now); err != nil {
 		return nil, err
@@ -193,19 +189,19 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 	if err != nil {
 		return nil, err
 	}
-	before, err := previousDays(ctx, node, days)
+	previousVersions, err := previousDays(ctx, node, days)
 	if err != nil {
 		return nil, err
 	}
 	var (
-		out          []Closing
+		results      []Closing
 		closed       []*apiv1.ClosedDay
 		hasDifferent bool
 	)
 	for i := range days {
-		result := compareDay(&days[i], before, correct, now)
+		result := compareDay(&days[i], previousVersions, correct, now)
 		hasDifferent = hasDifferent || result.State == "differs"
-		if out = append(out, result); result.State == "unchanged" || hasDifferent {
+		if results = append(results, result); result.State == "unchanged" || hasDifferent {
 			continue
 		}
 		if err := days[i].Valid(); err != nil {
@@ -222,47 +218,46 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, correct
 		closed = append(closed, &apiv1.ClosedDay{Date: result.Date, Version: uint32(result.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: result.State == "sealed again"})
 	}
 	if hasDifferent {
-		return out, nil
+		return results, nil
 	}
-	return out, storeDays(ctx, node, closed)
+	return results, storeDays(ctx, node, closed)
 }
 
-// previousDays returns the institution's closed days from the first to the last of the given days.
+// previousDays returns our stored days in the date range of days.
 func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]figures.Day, error) {
 	closedDays, err := node.KeptDays(ctx, days[0].Date, days[len(days)-1].Date, true)
 	if err != nil {
 		return nil, err
 	}
-	before, unread, err := Days(node.Profile(), closedDays)
-	if err == nil && len(unread) > 0 {
-		err = fmt.Errorf("profile: sealing_keys lacks the key for your closed day %s; add that key, and keep older keys there", unread[0].From)
+	previousVersions, unreadable, err := Days(node.Profile(), closedDays)
+	if err == nil && len(unreadable) > 0 {
+		err = fmt.Errorf("profile: sealing_keys lacks the key for your closed day %s; add that key, and keep older keys there", unreadable[0].From)
 	}
-	return before, err
+	return previousVersions, err
 }
 
-// dryRunStates maps the states that [CloseDays] returns to the states that [CompareDays] returns,
-// because CompareDays closes nothing.
+// dryRunStates rewords the states of [CloseDays] for [CompareDays].
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
-// CompareDays returns the results that [CloseDays] would have for some days, and closes nothing.
+// CompareDays is a dry run of [CloseDays].
 func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, correct bool, now time.Time) ([]Closing, error) {
 	if len(days) == 0 {
 		return []Closing{}, nil
 	}
-	before, err := previousDays(ctx, node, days)
+	previousVersions, err := previousDays(ctx, node, days)
 	if err != nil {
 		return nil, err
 	}
-	var out []Closing
+	var results []Closing
 	for _, day := range days {
-		result := compareDay(&day, before, correct, now)
+		result := compareDay(&day, previousVersions, correct, now)
 		result.State = cmp.Or(dryRunStates[result.State], result.State)
-		out = append(out, result)
+		results = append(results, result)
 	}
-	return out, nil
+	return results, nil
 }
 
-// maxDayAge is the largest age of a day that can be closed, in days.
+// maxDayAge is how many days back a day can still be closed.
 const maxDayAge = 750
 
 func validateDays(days []figures.Day, now time.Time) error {
@@ -279,29 +274,31 @@ func validateDays(days []figures.Day, now time.Time) error {
 	return nil
 }
 
-// validateWalletNames refuses days with names of wallets while older programs may have to read them.
+// validateWalletNames rejects wallet names until the network's protocol guarantees that every
+// reader supports them.
 func validateWalletNames(ctx context.Context, node FigureNode, days []figures.Day) error {
-	at := slices.IndexFunc(days, func(d figures.Day) bool { return d.HasWallets() })
-	if at < 0 {
+	index := slices.IndexFunc(days, func(d figures.Day) bool { return d.HasWallets() })
+	if index < 0 {
 		return nil
 	}
 	network, err := node.Network(ctx)
 	if err == nil && network.Protocol < risk.FirstProtocolWithWalletNames {
 		err = fmt.Errorf("%s: names of wallets need protocol %d, and the network has %d; leave them out, or ask the hub to raise the protocol",
-			days[at].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
+			days[index].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
 	}
 	return err
 }
 
-// saltBytes is the size of the random part in the hash of a day.
+// saltBytes is the size of the salt in a day's hash.
 const saltBytes = 16
 
-// compareDay compares a day with its previous version, and sets the number, times and salt of the new version.
-func compareDay(day *figures.Day, before []figures.Day, correct bool, now time.Time) Closing {
+// compareDay compares day with its previous version, and sets its version number, timestamps and
+// salt.
+func compareDay(day *figures.Day, previousVersions []figures.Day, correct bool, now time.Time) Closing {
 	result := Closing{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
 	day.FirstClosed = now.UnixMilli()
-	if at := slices.IndexFunc(before, func(d figures.Day) bool { return d.Date == day.Date }); at >= 0 {
-		previous := &before[at]
+	if index := slices.IndexFunc(previousVersions, func(d figures.Day) bool { return d.Date == day.Date }); index >= 0 {
+		previous := &previousVersions[index]
 		result.AmountsBefore = previous.Amounts()
 		result.Version, result.Before, day.FirstClosed, day.Salt = previous.Version, previous.Payments(), previous.FirstClosed, previous.Salt
 		switch isEqual := previous.Equal(day); {
@@ -311,7 +308,7 @@ func compareDay(day *figures.Day, before []figures.Day, correct bool, now time.T
 			result.State = "unchanged"
 		case correct:
 			result.Version, result.State = previous.Version+1, "corrected"
-		case previous.Equal(day.WithoutWallets()): // the day keeps its hash, although wallets have names now
+		case previous.Equal(day.WithoutWallets()): // only wallet names were added
 			result.State, result.LacksWalletNames = "unchanged", true
 		default:
 			result.State = "differs"
@@ -325,9 +322,8 @@ func compareDay(day *figures.Day, before []figures.Day, correct bool, now time.T
 	return result
 }
 
-// maxStoredBytes is the largest size of the days in one message. If the node fails between two
-// messages, the user closes the file again, and the days that the node already has count as
-// unchanged.
+// maxStoredBytes limits the size of one request. After a partial failure the user can simply retry,
+// because days already stored count as unchanged.
 const maxStoredBytes = 512 << 10
 
 func storeDays(ctx context.Context, node FigureNode, days []*apiv1.ClosedDay) error {
@@ -344,8 +340,8 @@ func storeDays(ctx context.Context, node FigureNode, days []*apiv1.ClosedDay) er
 	return nil
 }
 
-// readersOfFigures returns the sealing keys of the institutions that are allowed to read the figures: the own
-// institution, the hub and live auditors.
+// readersOfFigures returns the public keys that figures are encrypted for: ours, the hub's and the
+// live auditors'.
 func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	keys, _, err := node.SealingKeys(ctx)
 	if err != nil {
@@ -378,7 +374,7 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	return readers, nil
 }
 
-// MonthOf returns the report of a month from the closed days that the node has.
+// MonthOf builds the report for a month from the node's closed days.
 func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
 	_, to, err := figures.Span(month)
 	if err != nil {
@@ -391,42 +387,41 @@ func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (
 	if err != nil {
 		return nil, err
 	}
-	days, unread, err := Days(node.Profile(), closedDays)
+	days, unreadable, err := Days(node.Profile(), closedDays)
 	if err != nil {
 		return nil, err
 	}
-	earlier, isUnread, err := readEarlierTotals(ctx, node)
+	earlier, isUnreadable, err := readEarlierTotals(ctx, node)
 	if err != nil {
 		return nil, err
 	}
-	m, err := figures.ReportSinceLaunch(month, earlier, days, unread, now)
+	report, err := figures.ReportSinceLaunch(month, earlier, days, unreadable, now)
 	if err != nil {
 		return nil, err
 	}
-	m.Launch.EarlierUnread = isUnread
-	if err := addInstitutionsWithoutDays(ctx, node, m, now); err != nil {
+	report.Launch.EarlierUnread = isUnreadable
+	if err := addInstitutionsWithoutDays(ctx, node, report, now); err != nil {
 		return nil, err
 	}
-	return m, markUncommitted(ctx, node, m, to, days)
+	return report, markUncommitted(ctx, node, report, to, days)
 }
 
-// NothingClosed returns an error with the reason why a month has no figures, or nil if it has
-// figures.
-func NothingClosed(m *figures.Month) error {
+// NothingClosed returns an error that explains why a month has no figures, or nil if it has some.
+func NothingClosed(report *figures.Month) error {
 	switch {
-	case m.Closed > 0:
+	case report.Closed > 0:
 		return nil
-	case m.Sealed():
-		return fmt.Errorf("month: days of %s are closed, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", m.Name)
+	case report.Sealed():
+		return fmt.Errorf("month: days of %s are closed, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", report.Name)
 	}
-	return fmt.Errorf("month: no day of %s is closed; see risknet report close", m.Name)
+	return fmt.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
 }
 
-// addInstitutionsWithoutDays adds to the hub's report the institutions that have nodes and have
-// closed no day.
-func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, m *figures.Month, now time.Time) error {
-	ledger, ok := node.(committedNode)
-	if profile := node.Profile(); !ok || profile.Role() != identity.RoleHub || m.Closed == 0 {
+// addInstitutionsWithoutDays adds the institutions that run nodes but closed no days. It applies
+// only to the hub's report.
+func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, report *figures.Month, now time.Time) error {
+	ledger, ok := node.(commitmentNode)
+	if profile := node.Profile(); !ok || profile.Role() != identity.RoleHub || report.Closed == 0 {
 		return nil
 	}
 	network, err := ledger.Network(ctx)
@@ -439,13 +434,13 @@ func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, m *figures.
 			others = append(others, n.Institution)
 		}
 	}
-	m.Expect(others, now)
+	report.Expect(others, now)
 	return nil
 }
 
 // markUncommitted marks the days of a month whose hash is not in the ledger.
-func markUncommitted(ctx context.Context, node MonthNode, m *figures.Month, last string, days []figures.Day) error {
-	ledger, ok := node.(committedNode)
+func markUncommitted(ctx context.Context, node MonthNode, report *figures.Month, last string, days []figures.Day) error {
+	ledger, ok := node.(commitmentNode)
 	if !ok {
 		return nil
 	}
@@ -453,13 +448,13 @@ func markUncommitted(ctx context.Context, node MonthNode, m *figures.Month, last
 	if err != nil || network.Protocol < risk.KindCloseDays.Protocol() {
 		return err
 	}
-	committed, err := ledger.DayCommitments(ctx, m.Name+"-01", last)
+	committed, err := ledger.DayCommitments(ctx, report.Name+"-01", last)
 	if err != nil {
 		return err
 	}
 	for i := range days {
-		if d := &days[i]; strings.HasPrefix(d.Date, m.Name) && !committed[risk.CommitDay(d.Commits())] {
-			m.Differs(d)
+		if d := &days[i]; strings.HasPrefix(d.Date, report.Name) && !committed[risk.CommitDay(d.Commits())] {
+			report.Differs(d)
 		}
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// encodeText returns a text in the encodings and with the line ends that systems use.
+// encodeText returns text in each supported encoding and line-ending style, by name.
 func encodeText(t *testing.T, text string) map[string]string {
 	t.Helper()
 	encodings := map[string]string{
@@ -37,7 +37,7 @@ func encodeText(t *testing.T, text string) map[string]string {
 	return encodings
 }
 
-// readCells reads a file, and returns the cells of each row by field, without empty cells.
+// readCells returns each row of a file as a map from field to non-empty cell.
 func readCells(t *testing.T, text string, o client.RowOptions) (rows []map[string]string, form string) {
 	t.Helper()
 	reader, err := client.NewRowReader(strings.NewReader(text), o)
@@ -75,7 +75,6 @@ func sameCells(a, b []map[string]string) bool {
 	})
 }
 
-// A list has the same records in each form in which people and programs save it.
 func TestListIsReadInEachFormat(t *testing.T) {
 	listOptions := client.RowOptions{Format: client.FormatValues, Fields: client.ReportFields(), Identity: "value", Guess: true}
 	paymentOptions := client.QuestionRows(client.RowOptions{Format: client.FormatCSV})
@@ -119,7 +118,7 @@ func TestFormDescribesDetectedFormat(t *testing.T) {
 		t.Errorf("got %q", form)
 	}
 	if _, form := readCells(t, "phone,note\n1,2\n", o); form != "" {
-		t.Errorf("the form of a plain CSV file is %q, want an empty text", form)
+		t.Errorf("the form of a plain CSV file is %q, want an empty string", form)
 	}
 }
 
@@ -134,8 +133,7 @@ func TestOtherFilesAreRefused(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
-	// If a late line does not have the encoding in which the file begins, only this line has a
-	// fault.
+	// A late line in a different encoding invalidates only that line.
 	manyLines := "phone,note\n" + strings.Repeat("13800138000,x\n", 400_000) + "13800138000,\xff\xfe\n"
 	reader, err := client.NewRowReader(strings.NewReader(manyLines), client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields()})
 	if err != nil {
@@ -152,13 +150,12 @@ func TestOtherFilesAreRefused(t *testing.T) {
 		}
 	}
 	if faults != 1 {
-		t.Errorf("%d lines are faulty", faults)
+		t.Errorf("got %d invalid lines, want 1", faults)
 	}
 }
 
-// If the user has named columns, the other columns of identifiers are not used, and cause no
-// errors.
-func TestUnnamedColumnsAreNotIdentifiers(t *testing.T) {
+// Once the user maps an identifier column, other identifier columns are ignored without error.
+func TestUnmappedColumnsAreNotIdentifiers(t *testing.T) {
 	o := client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields(), Columns: columns("m=merchant")}
 	reader, err := client.NewRowReader(strings.NewReader("m,phone,levels,联系电话,note\n102/1,13800138000,x,13900139000,why\n"), o)
 	if err != nil {

@@ -2,8 +2,8 @@ package client
 
 import "github.com/risknet/risknet/risk"
 
-// claim is the kind, list, code and origin of a listing. An import is allowed to lift only listings whose claim also
-// occurs in its file.
+// claim is the kind, list, risk code and origin of a listing. An import may lift only
+// listings whose claim occurs in its file.
 type claim struct {
 	kind   risk.Kind
 	list   risk.List
@@ -11,19 +11,19 @@ type claim struct {
 	origin risk.Origin
 }
 
-func claimOf(kind risk.Kind, it *risk.Item) claim {
-	return claim{kind: kind, list: it.List, code: it.Code, origin: it.Origin}
+func claimOf(kind risk.Kind, item *risk.Item) claim {
+	return claim{kind: kind, list: item.List, code: item.Code, origin: item.Origin}
 }
 
-// fileSubjects has the subjects that a file names. Files are long and have few different claims. So
-// each claim gets a number, and a subject needs only 24 bytes in the map.
+// fileSubjects is the set of subjects in an import file. Files are long but have few claims, so
+// the claims are numbered to keep each map entry at 24 bytes.
 type fileSubjects struct {
-	isListed map[subjectClaim]bool // true if the file lists the subject, false if it ends it
+	isListed map[subjectClaim]bool // false if the file only delists the subject
 	claims   map[claim]uint32
 	count    int
 }
 
-// subjectClaim is a subject together with the number of a claim.
+// subjectClaim is a subject's token (keyed hash) and its claim number.
 type subjectClaim struct {
 	token risk.Token
 	claim uint32
@@ -37,11 +37,10 @@ func newFileSubjects(template *Report, kinds []risk.Kind) *fileSubjects {
 	return subjects
 }
 
-// claimNumber returns the number of a claim. It adds the claim if it has not occurred in the file
-// before.
+// claimNumber returns the number of a claim, assigning one if it is new.
 func (f *fileSubjects) claimNumber(c claim) uint32 {
-	n, known := f.claims[c]
-	if !known {
+	n, ok := f.claims[c]
+	if !ok {
 		n = uint32(len(f.claims))
 		f.claims[c] = n
 	}
@@ -50,35 +49,36 @@ func (f *fileSubjects) claimNumber(c claim) uint32 {
 
 // hasClaim reports whether a claim occurs in the file.
 func (f *fileSubjects) hasClaim(c claim) bool {
-	_, known := f.claims[c]
-	return known
+	_, ok := f.claims[c]
+	return ok
 }
 
-// find reports whether the file lists a subject under a claim, and whether it names the subject at all.
-func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isNamed bool) {
+// find reports whether the file lists the subject under claim c, and whether it mentions the subject
+// there at all.
+func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool) {
 	n, hasNumber := f.claims[c]
 	if !hasNumber {
 		return false, false
 	}
-	isListed, isNamed = f.isListed[subjectClaim{token, n}]
-	return isListed, isNamed
+	isListed, isInFile = f.isListed[subjectClaim{token, n}]
+	return isListed, isInFile
 }
 
-// add records a subject under its tokens of all token keys in use. It reports whether an earlier record of the file
-// has listed the subject. If any record lists the subject, the subject counts as listed. An import reports only the
-// first such record, because two records of one subject would revise each other at every import.
+// add records a subject under each of its tokens. The subject counts as listed if any record lists
+// it. add reports whether an earlier record already listed it. The import skips such duplicates,
+// which would otherwise overwrite each other on every run.
 func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
 	n := f.claimNumber(c)
 	for i, token := range tokens {
 		key := subjectClaim{token, n}
-		wasListed, isNamed := f.isListed[key]
+		wasListed, isInFile := f.isListed[key]
 		if i == 0 {
 			isRepeated = wasListed
-			if !isNamed {
+			if !isInFile {
 				f.count++
 			}
 		}
-		if !isNamed || isListed && !wasListed {
+		if !isInFile || isListed && !wasListed {
 			f.isListed[key] = wasListed || isListed
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeListings is a node with a number of listings. Every other page is empty.
+// fakeListings serves numbered listings. Every other page is empty.
 type fakeListings struct {
 	apiv1.UnimplementedRegistryServer
 	listings, pageSize int
@@ -29,17 +29,17 @@ type fakeListings struct {
 
 func (p *fakeListings) FindListings(_ context.Context, in *apiv1.FindListingsRequest) (*apiv1.FindListingsResponse, error) {
 	p.limits = append(p.limits, in.Limit)
-	at, _ := strconv.Atoi(strings.TrimSuffix(in.After, "+"))
+	next, _ := strconv.Atoi(strings.TrimSuffix(in.After, "+"))
 	out := &apiv1.FindListingsResponse{}
 	if !strings.HasSuffix(in.After, "+") {
-		out.Next = strconv.Itoa(at) + "+"
+		out.Next = strconv.Itoa(next) + "+"
 		return out, nil
 	}
-	for ; at < p.listings && len(out.Listings) < p.pageSize && (in.Limit == 0 || len(out.Listings) < int(in.Limit)); at++ {
-		out.Listings = append(out.Listings, &apiv1.Listing{Id: strconv.Itoa(at)})
+	for ; next < p.listings && len(out.Listings) < p.pageSize && (in.Limit == 0 || len(out.Listings) < int(in.Limit)); next++ {
+		out.Listings = append(out.Listings, &apiv1.Listing{Id: strconv.Itoa(next)})
 	}
-	if at < p.listings {
-		out.Next = strconv.Itoa(at)
+	if next < p.listings {
+		out.Next = strconv.Itoa(next)
 	}
 	return out, nil
 }
@@ -49,7 +49,7 @@ func registryClient(t *testing.T, registry apiv1.RegistryServer) *client.Client 
 	return newClient(t, func(server *grpc.Server) { apiv1.RegisterRegistryServer(server, registry) })
 }
 
-// newClient returns a client of a fake node with some services.
+// newClient starts a gRPC server with the registered services and returns a client for it.
 func newClient(t *testing.T, register func(*grpc.Server)) *client.Client {
 	t.Helper()
 	p := newPKI(t)
@@ -99,7 +99,7 @@ func TestFindStopsAtLimitOrEnd(t *testing.T) {
 	}
 }
 
-// If a search continues after an error, it begins with the page that was not accepted.
+// After an error, the cursor points to the page that visit rejected.
 func TestFindReturnsCursorAfterError(t *testing.T) {
 	c, diskFull, received := registryClient(t, &fakeListings{listings: 10, pageSize: 4}), errors.New("disk full"), 0
 	next, err := c.Find(t.Context(), &apiv1.FindListingsRequest{}, func(page *apiv1.FindListingsResponse) error {
@@ -109,7 +109,7 @@ func TestFindReturnsCursorAfterError(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, diskFull) || next != "4+" {
-		t.Errorf("the cursor is %q (%v)", next, err)
+		t.Errorf("got cursor %q (%v)", next, err)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestFindReturnsCursorAfterInterruption(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, context.Canceled) || next != "4" {
-		t.Errorf("the cursor is %q (%v)", next, err)
+		t.Errorf("got cursor %q (%v)", next, err)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestOldNodeCannotFilterListings(t *testing.T) {
 func TestOpeningsNameInstitutionOfReportingID(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "openings.txt")
 	if list, err := client.LoadOpenings(path); len(list) != 0 || err != nil {
-		t.Errorf("without a file there are %v, %v", list, err)
+		t.Errorf("missing file: got %v, %v", list, err)
 	}
 	reporter, salt := risk.ID{1}, [16]byte{2}
 	line := reporter.String() + " " + risk.ID(salt).String() + " Acme Pay\n"

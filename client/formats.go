@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// These types are aliases, because package listfile reads the input files.
+// Aliases for the types of package listfile.
 type (
 	// Format is the format of an input file.
 	Format = listfile.Format
@@ -16,9 +16,9 @@ type (
 	Column = listfile.Column
 	// Row is one record of an input file.
 	Row = listfile.Row
-	// RowReader reads records one after the other.
+	// RowReader reads records in order.
 	RowReader = listfile.RowReader
-	// RowOptions has the options for reading records.
+	// RowOptions configures a RowReader.
 	RowOptions = listfile.RowOptions
 )
 
@@ -35,16 +35,17 @@ const (
 // ParseFormat returns the format with this name.
 func ParseFormat(name string) (Format, error) { return listfile.ParseFormat(name) }
 
-// ParseColumn reads a column that a user has written as NAME=FIELD.
+// ParseColumn parses a mapping of the form NAME=FIELD.
 func ParseColumn(text string) (Column, error) { return listfile.ParseColumn(text) }
 
-// NewRowReader returns a reader for a file. It reads the header of a table at once.
+// NewRowReader returns a reader for a file. It reads a table's header immediately.
 func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// claimPublished records which listings the import can end because a published list, such as a sanctions list, no
-// longer has them. They include listings on the watch list, where weak aliases are.
+// claimPublished prepares a sanctions-list import for lifting entries that were removed from the
+// source. It brings the watch list, where uncertain aliases go, into scope. It also protects names
+// that may be in an alias file that was not read.
 func (run *importRun) claimPublished(rows *RowReader) {
 	if run.subjects == nil {
 		return

@@ -19,22 +19,22 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// blamer decides whether the card or the place is to blame for frauds at terminals and in shops. A stolen card is
-// used at many places, and a dishonest place misuses many cards. The blamer reads the answers of the institution's
-// nodes, and how the payments ended.
+// blamer decides whether a card-present fraud is the fault of the card or of the place (a terminal
+// or shop). A stolen card is used at many places, whereas a dishonest place misuses many cards. The
+// evidence comes from the decisions and outcomes recorded by our nodes.
 type blamer struct {
 	client   *Client
 	frauds   map[string][]*apiv1.Decision // by transaction id
 	reporter string
 	caseLife int64 // see [blame.CaseLife]
 
-	amountRules map[uint32][]string // rules about the amount of a payment, by rule set
+	amountRules map[uint32][]string // IDs of amount rules, by rule set version
 	answers     map[string]*payerAnswers
 }
 
-// payerAnswers has the answers to a payer's payments in the time [blame.Window] around a fraud.
+// payerAnswers holds a payer's decisions within [blame.Window] of a fraud.
 type payerAnswers struct {
-	unusual      []*apiv1.Decision // payments with an unusual amount, except confirmed good ones
+	unusual      []*apiv1.Decision // unusual amounts, unless confirmed good
 	isIncomplete bool
 }
 
@@ -47,16 +47,16 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 		amountRules: map[uint32][]string{}, answers: map[string]*payerAnswers{}}, nil
 }
 
-// skippedRepeated is the reason why a subject is reported only once.
+// skippedRepeated is the skip reason for a subject that was already reported from this file.
 const skippedRepeated = "is named by another fraud of the file too"
 
-// skippedVictim is the reason why the payer of a fraud at a terminal or in a shop is not reported.
+// skippedVictim is the skip reason for the payer in a card-present fraud.
 const skippedVictim = "is the payer, and so the victim: the card was misused; to report the payer anyway, add --role"
 
-// choosePlace handles the subjects of payments at a terminal or in a shop. For the place, it
-// decides whether the card or the place is to blame for the fraud. The result isDone is false for
-// all other subjects, because they may be the fraudster.
-func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (isDone bool, err error) {
+// choosePlace handles the payer and the place of a card-present payment. It skips the payer, and
+// reports the place according to who is to blame. It returns handled == false for any other
+// subject, which the caller treats as a possible fraudster.
+func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
 	if !isAtPlace(decisions[0]) {
 		return false, nil
 	}
@@ -91,22 +91,22 @@ func (f *FraudFinder) choosePlace(ctx context.Context, field subjectField, subje
 	return true, nil
 }
 
-// reportedSince returns the reason not to report a subject again, or an empty text. The report of a
-// place is corrected if the finding has changed since, because more is known now. For other
-// subjects, the finding is nil.
-func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmed int64, finding *blame.Finding) string {
+// reportedSince returns a skip reason if we already reported the subject after the fraud was
+// confirmed, and "" otherwise. A place is reported again if new evidence has changed its tier.
+// finding is nil for other subjects.
+func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
 		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.Tier)
-		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmed && needsNoReport && !needsCorrection {
+		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
 			return fmt.Sprintf("is reported since then: listing %s, %s", l.Id, l.State)
 		}
 	}
 	return ""
 }
 
-// explain says in English and Chinese whether the card or the place is to blame, and which code and
-// proof the listing gets because of it.
+// explain describes a finding in English and Chinese, with the risk code and evidence tier that it
+// implies.
 func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) {
 	english, chinese = finding.Reason.String(), finding.Reason.Chinese()
 	if finding.Code != 0 && !f.UserFields["code"] {
@@ -118,17 +118,17 @@ func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) 
 	return english, chinese
 }
 
-// addPlace writes a record about a place, which an [Importer] then reads.
-func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmed int64, finding *blame.Finding) {
+// addPlace appends an import record for a place to f.rows.
+func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, finding *blame.Finding) {
 	timeText := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	record := map[string]string{"tier": strconv.Itoa(int(finding.Tier)), "occurred_from": timeText(finding.From), "occurred_to": timeText(finding.To),
-		"found": timeText(max(finding.To, confirmed))}
+		"found": timeText(max(finding.To, confirmedAt))}
 	if finding.Code != 0 {
 		record["code"] = strconv.Itoa(int(finding.Code))
 	}
 	maps.DeleteFunc(record, func(name, _ string) bool { return f.UserFields[name] })
 	record[kind.String()] = value
-	line, _ := json.Marshal(record) // a map of texts can always be encoded
+	line, _ := json.Marshal(record) // cannot fail for a map of strings
 	f.rows.Write(append(line, '\n'))
 }
 
@@ -139,8 +139,8 @@ func isAtPlace(payment *apiv1.Decision) bool {
 	})
 }
 
-// isPlace reports whether a field of a payment names the terminal or the shop where the payment was
-// made. The merchant of an online payment is no place, because the merchant may be the fraudster.
+// isPlace reports whether field identifies the terminal or shop of a payment. An online merchant is
+// not a place, because it may be the fraudster itself.
 func isPlace(field subjectField, payment *apiv1.Decision) bool {
 	switch field.kind {
 	case risk.KindTerminal, risk.KindStore:
@@ -151,15 +151,16 @@ func isPlace(field subjectField, payment *apiv1.Decision) bool {
 	return false
 }
 
-// findBlame decides how to report a place. The parameter listings has all listings of the place.
+// findBlame decides how to report a place, given its tokens and existing listings. It returns nil
+// if no fraud happened there.
 func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.Asked, listings []*apiv1.Listing) (*blame.Finding, error) {
 	var frauds []blame.Fraud
 	for _, answers := range b.frauds {
 		for i, d := range answers {
 			if !hasSubject(d, field, tokens) || slices.ContainsFunc(answers[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
-				continue // another place, or another answer to the same payment
+				continue // a different place, or a duplicate decision
 			}
-			fraud, err := b.fraudOf(ctx, d)
+			fraud, err := b.describeFraud(ctx, d)
 			if err != nil {
 				return nil, err
 			}
@@ -167,7 +168,7 @@ func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []ris
 		}
 	}
 	if len(frauds) == 0 {
-		return nil, nil // the checks did not name the place
+		return nil, nil
 	}
 	othersBlamePlace := slices.ContainsFunc(listings, func(l *apiv1.Listing) bool {
 		return l.Reporter != b.reporter && blame.IsPlaceCode(uint16(l.Code)) && InForce(l, wallclock.Now())
@@ -176,8 +177,8 @@ func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []ris
 	return &finding, nil
 }
 
-// fraudOf returns the facts about a fraud and its payer that the institution's nodes have recorded.
-func (b *blamer) fraudOf(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, error) {
+// describeFraud collects the recorded facts about a fraud and its payer.
+func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, error) {
 	fraud := &blame.Fraud{At: paidAt(d)}
 	var err error
 	if fraud.HasUnusualAmount, err = b.isUnusual(ctx, d); err != nil || fraud.HasUnusualAmount {
@@ -209,16 +210,16 @@ func (b *blamer) fraudOf(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, 
 	return fraud, nil
 }
 
-// answersTo finds the payments of a payer with unusual amounts around a time. Such payments got a
-// stricter advice than allow, so answersTo does not search the many answers with allow.
-func (b *blamer) answersTo(ctx context.Context, payer *apiv1.Subject, at int64) (*payerAnswers, error) {
-	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, at)
+// answersTo finds the payer's unusual amounts around paidAtMs. Such payments were never simply
+// allowed, so the many "allow" decisions are not searched.
+func (b *blamer) answersTo(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerAnswers, error) {
+	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
 	if payerPayments := b.answers[key]; payerPayments != nil {
 		return payerPayments, nil
 	}
-	payerPayments, from := &payerAnswers{}, at-blame.Window
-	in := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: at + blame.Window}
-	_, err := b.client.Decisions(ctx, in, func(page *apiv1.ListDecisionsResponse) error {
+	payerPayments, from := &payerAnswers{}, paidAtMs-blame.Window
+	request := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: paidAtMs + blame.Window}
+	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		payerPayments.isIncomplete = payerPayments.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
 			unusual, err := b.isUnusual(ctx, d)
@@ -254,9 +255,9 @@ func (b *blamer) isUnusual(ctx context.Context, d *apiv1.Decision) (bool, error)
 	return false, nil
 }
 
-// amountRulesOf returns the rules of a rule set that are about the amount of a payment.
+// amountRulesOf returns the IDs of a rule set's rules that test the amount.
 func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, error) {
-	if list, known := b.amountRules[version]; known || version == 0 {
+	if list, ok := b.amountRules[version]; ok || version == 0 {
 		return list, nil
 	}
 	source, err := b.client.RuleSource(ctx, version)
@@ -266,7 +267,7 @@ func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, e
 	b.amountRules[version] = nil
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, nil // a later release wrote it; d.Facts may still show it
+		return nil, nil // a newer rule syntax; rely on d.Facts instead
 	}
 	for _, r := range set.Rules {
 		if blame.IsAmountRule(r.When) {
@@ -276,12 +277,10 @@ func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, e
 	return b.amountRules[version], nil
 }
 
-// paidAt returns the time of a payment. If the check did not contain the time, paidAt returns the
-// time of the answer.
+// paidAt returns the time of a payment, falling back to the time of the decision.
 func paidAt(d *apiv1.Decision) int64 { return cmp.Or(d.Payment.GetTimeMs(), d.AtMs) }
 
-// payerOf returns the payer's card. If the check did not contain the card, it returns another
-// identifier of the payer, or nil.
+// payerOf returns the payer's card, or else another identifier of the payer, or nil.
 func payerOf(d *apiv1.Decision) (payer *apiv1.Subject) {
 	for _, s := range d.Subjects {
 		if s.Role != risk.RolePayer.String() || len(s.Tokens) == 0 {

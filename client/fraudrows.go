@@ -7,15 +7,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// fraudRow is a row in a file of payments that has the transaction number of a confirmed fraud.
+// fraudRow is a payment row whose transaction number matches a confirmed fraud.
 type fraudRow struct {
 	Row
 	number   string
-	subjects *apiv1.Decision // subjects of the row, in the form of an answer
+	subjects *apiv1.Decision // wrapped in a Decision for comparison
 }
 
-// subjectsOf returns the subjects of a row, with the tokens of their identifiers.
-func (f *FraudFinder) subjectsOf(columns []Column, row *Row) *apiv1.Decision {
+// hashSubjects returns a Decision that contains only the hashed identifiers of a row.
+func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 	d := &apiv1.Decision{}
 	for i, column := range columns {
 		field, ok := subjectFields[column.Field]
@@ -43,8 +43,7 @@ const (
 	skippedUnclear         = "has the same number as another payment in the file, and the reported fraud has no subject; leave the other payment out"
 )
 
-// numberedFrauds has the confirmed frauds with one transaction number, compared with the rows that
-// have this number.
+// numberedFrauds matches the confirmed frauds and the file rows that share one transaction number.
 type numberedFrauds struct {
 	all         []*apiv1.Decision // empty if it is unclear which payment is the fraud
 	unambiguous []*apiv1.Decision // frauds whose matching rows all belong to one payment
@@ -53,8 +52,8 @@ type numberedFrauds struct {
 
 func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrauds {
 	if !apiv1.OnePayment(frauds) {
-		// Nodes of the second release have recorded a fraud for all payments with its number,
-		// without the time of the payment. So a fraud without this time may be another payment.
+		// Second-release nodes recorded a fraud against every payment with its number, and without
+		// the payment time. Such a record may belong to a different payment.
 		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.Found().GetPaidFromMs() != 0 })
 	}
 	n := &numberedFrauds{all: frauds}
@@ -73,8 +72,8 @@ func newNumberedFrauds(frauds []*apiv1.Decision, rows []*fraudRow) *numberedFrau
 	return n
 }
 
-// fraudsOf returns the frauds that match a row, or the reason to skip the row.
-func (n *numberedFrauds) fraudsOf(row *fraudRow) (frauds []*apiv1.Decision, skipped string) {
+// matchRow returns the frauds that match a row, or the reason to skip it.
+func (n *numberedFrauds) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
 	matches := func(d *apiv1.Decision) bool { return !d.OtherPayment(row.subjects) }
 	switch {
 	case len(n.all) == 0:
@@ -90,6 +89,6 @@ func (n *numberedFrauds) fraudsOf(row *fraudRow) (frauds []*apiv1.Decision, skip
 	return frauds, ""
 }
 
-func filterDecisions(answers []*apiv1.Decision, matches func(*apiv1.Decision) bool) []*apiv1.Decision {
-	return slices.DeleteFunc(slices.Clone(answers), func(d *apiv1.Decision) bool { return !matches(d) })
+func filterDecisions(decisions []*apiv1.Decision, matches func(*apiv1.Decision) bool) []*apiv1.Decision {
+	return slices.DeleteFunc(slices.Clone(decisions), func(d *apiv1.Decision) bool { return !matches(d) })
 }

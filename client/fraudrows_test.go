@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// decisionAbout returns an answer with some subjects. Each subject is written as a role, a kind and
-// one letter for the identifier, such as payee.merchant=A.
+// decisionAbout returns a decision with the given subjects, written as ROLE.KIND=LETTER:
+// "payee.merchant=A".
 func decisionAbout(subjects ...string) *apiv1.Decision {
 	d := &apiv1.Decision{Payment: &apiv1.Payment{TransactionId: "42"}, Outcomes: []*apiv1.PaymentOutcome{{Result: "confirmed_fraud", PaidFromMs: 1}, {Result: "approved"}}}
 	for _, s := range subjects {
@@ -20,24 +20,24 @@ func decisionAbout(subjects ...string) *apiv1.Decision {
 // The file has two payments, A and B, with the same transaction number.
 func TestOnlyFraudAmongSameNumbersIsReported(t *testing.T) {
 	a, b := decisionAbout("payee.merchant=A", "payer.phone=P"), decisionAbout("payee.merchant=B", "payer.phone=P")
-	withoutTime := func(d *apiv1.Decision) *apiv1.Decision { d.Outcomes[0].PaidFromMs = 0; return d } // as the second release has recorded it
+	withoutTime := func(d *apiv1.Decision) *apiv1.Decision { d.Outcomes[0].PaidFromMs = 0; return d } // as recorded by the second release
 	for name, c := range map[string]struct {
 		frauds             []*apiv1.Decision
 		skippedA, skippedB string
 	}{
-		"the fraud has the payee of B":                                {[]*apiv1.Decision{decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
-		"both payments are frauds":                                    {[]*apiv1.Decision{decisionAbout("payee.merchant=A"), decisionAbout("payee.merchant=B")}, "", ""},
-		"the fraud has only the payer, who is the same":               {[]*apiv1.Decision{decisionAbout("payer.phone=P")}, skippedUnclear, skippedUnclear},
-		"the fraud has no subject":                                    {[]*apiv1.Decision{decisionAbout()}, skippedUnclear, skippedUnclear},
-		"the fraud has the payee of a third payment":                  {[]*apiv1.Decision{decisionAbout("payee.merchant=C")}, skippedNoMatch, skippedNoMatch},
-		"an earlier release has recorded the fraud for both payments": {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), withoutTime(decisionAbout("payee.merchant=B"))}, skippedSeveralPayments, skippedSeveralPayments},
-		"a later outcome has named B":                                 {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
-		"an earlier release has recorded the fraud only for B":        {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=B"))}, skippedOtherPayment, ""},
+		"the fraud has the payee of B":                            {[]*apiv1.Decision{decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
+		"both payments are frauds":                                {[]*apiv1.Decision{decisionAbout("payee.merchant=A"), decisionAbout("payee.merchant=B")}, "", ""},
+		"the fraud has only the payer, who is the same":           {[]*apiv1.Decision{decisionAbout("payer.phone=P")}, skippedUnclear, skippedUnclear},
+		"the fraud has no subject":                                {[]*apiv1.Decision{decisionAbout()}, skippedUnclear, skippedUnclear},
+		"the fraud has the payee of a third payment":              {[]*apiv1.Decision{decisionAbout("payee.merchant=C")}, skippedNoMatch, skippedNoMatch},
+		"an earlier release recorded the fraud for both payments": {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), withoutTime(decisionAbout("payee.merchant=B"))}, skippedSeveralPayments, skippedSeveralPayments},
+		"a later outcome identifies B":                            {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
+		"an earlier release recorded the fraud only for B":        {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=B"))}, skippedOtherPayment, ""},
 	} {
 		rows := []*fraudRow{{number: "42", subjects: a}, {number: "42", subjects: b}}
 		frauds := newNumberedFrauds(c.frauds, rows)
-		_, skippedA := frauds.fraudsOf(rows[0])
-		_, skippedB := frauds.fraudsOf(rows[1])
+		_, skippedA := frauds.matchRow(rows[0])
+		_, skippedB := frauds.matchRow(rows[1])
 		if skippedA != c.skippedA || skippedB != c.skippedB {
 			t.Errorf("%s: A %q, B %q", name, skippedA, skippedB)
 		}
@@ -63,7 +63,7 @@ func TestOutcomeNamesShownPayment(t *testing.T) {
 			got += " " + o.TransactionId + o.DecisionId
 		}
 		if got != " "+c.want {
-			t.Errorf("%s: the outcome is for%s", name, got)
+			t.Errorf("%s: got outcomes for%s", name, got)
 		}
 	}
 	missing := newAnswer("1", "payee.merchant=A")

@@ -9,26 +9,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// All members can read the free texts of listings and commands, and some texts stay in the ledger
-// for years. So personal numbers in them are masked before they are signed; see package mask. The
-// texts that tell a listed subject how to appeal are not masked, because they have the number of a
-// hotline.
+// Every member can read the free text in listings and commands, and some of it stays in the ledger
+// for years. Personal numbers are therefore masked before signing; see package mask. Appeal
+// instructions are exempt, because they contain hotline numbers.
 
-// mayHavePersonalNumbers reports quickly whether a listing may have personal numbers.
-func mayHavePersonalNumbers(b *risk.ListingBody) bool {
-	return mask.Possible(b.Note) || mask.Possible(b.NoteZH) || mask.Possible(b.Reference) ||
-		mask.Possible(b.Category) || mask.Possible(b.Channel) || mask.Possible(b.LegalBasis)
+// mayHavePersonalNumbers is a fast test of whether a listing needs masking.
+func mayHavePersonalNumbers(body *risk.ListingBody) bool {
+	return mask.Possible(body.Note) || mask.Possible(body.NoteZH) || mask.Possible(body.Reference) ||
+		mask.Possible(body.Category) || mask.Possible(body.Channel) || mask.Possible(body.LegalBasis)
 }
 
-// maskListing masks the texts of a listing, and returns the name of the first field that it has changed.
-func maskListing(b *risk.ListingBody) (firstField string) {
+// maskListing masks the text fields of a listing and returns the name of the first field that
+// changed.
+func maskListing(body *risk.ListingBody) (firstField string) {
 	for _, field := range []struct {
 		name string
 		text *string
 		mask func(string) string
 	}{
-		{"note", &b.Note, mask.Text}, {"note_zh", &b.NoteZH, mask.Text}, {"reference", &b.Reference, mask.Whole},
-		{"category", &b.Category, mask.Text}, {"channel", &b.Channel, mask.Text}, {"legal_basis", &b.LegalBasis, mask.Text},
+		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.Whole},
+		{"category", &body.Category, mask.Text}, {"channel", &body.Channel, mask.Text}, {"legal_basis", &body.LegalBasis, mask.Text},
 	} {
 		if masked := field.mask(*field.text); masked != *field.text {
 			*field.text = masked
@@ -46,22 +46,22 @@ func personalNumberError(field string) error {
 		"%s: contains a personal number, such as a phone or an ID number, which every member could read; remove it, or import without --strict to have it masked", field)
 }
 
-// countMasked counts a record whose texts were masked. A case, which has the listings of one record, counts once. In
-// a strict import, countMasked returns an error instead. The parameter before is the masked field of the record
-// before this call.
-func (run *importRun) countMasked(report *Report, before string) error {
+// countMasked counts a record whose text was masked, or returns an error in a strict import.
+// previousField is the value of report.maskedField before this listing was built, so that a record
+// with several listings counts only once.
+func (run *importRun) countMasked(report *Report, previousField string) error {
 	switch {
 	case report.maskedField == "":
 		return nil
 	case run.Strict:
 		return personalNumberError(report.maskedField)
-	case before == "":
+	case previousField == "":
 		run.count(&run.result.Masked)
 	}
 	return nil
 }
 
-// maskParams masks the texts in the fields of a command, which stay in the ledger for ever.
+// maskParams masks the text in a command's parameters, which stay in the ledger forever.
 func maskParams(params risk.Params) risk.Params {
 	switch p := params.(type) {
 	case *risk.Advance:
@@ -124,20 +124,21 @@ func maskBody(op risk.ItemOp, data []byte) ([]byte, error) {
 		return body.Encode()
 	case risk.ItemLift, risk.ItemSuspend, risk.ItemResume, risk.ItemUnprotect:
 		return []byte(mask.Text(string(data))), nil
-	default: // a rule set; the command has its hash, see maskComments
+	default: // rule sets are masked earlier, by maskComments
 		return data, nil
 	}
 }
 
-// maskComments masks personal numbers in the comments of a rule set. A number in an expression is a part of the rule.
+// maskComments masks personal numbers in the comments of a rule set. Numbers in expressions are
+// part of the rule and stay unchanged.
 func maskComments(source []byte) []byte {
 	if !mask.Possible(source) {
 		return source
 	}
 	lines := bytes.SplitAfter(source, []byte("\n"))
 	for i, line := range lines {
-		if at := commentStart(line); at >= 0 {
-			lines[i] = append(slices.Clone(line[:at]), mask.Text(string(line[at:]))...)
+		if start := commentStart(line); start >= 0 {
+			lines[i] = append(slices.Clone(line[:start]), mask.Text(string(line[start:]))...)
 		}
 	}
 	return bytes.Join(lines, nil)
@@ -155,7 +156,7 @@ func commentStart(line []byte) int {
 			if c == quote {
 				quote = 0
 			}
-		case (c == '"' || c == '\'') && (i == 0 || !isLetterOrDigit(line[i-1])): // an apostrophe, as in don't, follows a letter
+		case (c == '"' || c == '\'') && (i == 0 || !isLetterOrDigit(line[i-1])): // not an apostrophe, as in don't
 			quote = c
 		case c == '#' && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t'):
 			return i

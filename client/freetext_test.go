@@ -55,12 +55,11 @@ func TestStrictImportRejectsPersonalNumbers(t *testing.T) {
 		t.Fatalf("%+v: %v", result, err)
 	}
 	if !strings.HasPrefix(rejects[0], "note: ") || !strings.HasPrefix(rejects[1], "reference: ") {
-		t.Errorf("the rejects have the reasons %q", rejects)
+		t.Errorf("got reject reasons %q", rejects)
 	}
 }
 
-// The comment on a change of an institution's stage stays in the ledger for ever. It is masked in
-// all programs, because the client masks it when it signs the command.
+// Masking happens when a command is signed, so it covers every caller and every kind of command.
 func TestAllSignedTextsAreMasked(t *testing.T) {
 	author := newNetwork(t).author()
 	note, listing := risk.NewBody([]byte("错报，联系13800138000")), risk.ListingBody{Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: risk.Deny,
@@ -99,13 +98,12 @@ func TestAllSignedTextsAreMasked(t *testing.T) {
 		}
 	}
 	if string(note.Data) != "错报，联系13800138000" {
-		t.Error("the caller's own text has changed")
+		t.Error("Sign modified the caller's body")
 	}
 }
 
-// The program writes an apostrophe before a cell that a spreadsheet would run as a formula. An
-// import removes the apostrophe.
-func TestGuardedCellsAreReadUnchanged(t *testing.T) {
+// Exports prefix formula-like cells with an apostrophe. An import must strip it again.
+func TestEscapedCellsAreUnescaped(t *testing.T) {
 	network := newNetwork(t)
 	o := client.RowOptions{Format: client.FormatCSV}
 	if got := importText(t, network, risk.KindPhone, "phone,note\n'+8613800138000,'=SUM(A1)\n+8613800138000,=SUM(A1)\n", o); got.Accepted != 1 || got.Unchanged != 1 {

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// nodeCredentials uses the current content of the profile's files for each connection. If a connection fails because
-// of a certificate, the error explains the cause to an operator.
+// nodeCredentials reloads the profile's TLS files for each connection, and turns certificate
+// failures into helpful errors.
 type nodeCredentials struct {
 	credentials.TransportCredentials
 	config *tls.Config
@@ -44,9 +44,9 @@ func (c *nodeCredentials) Clone() credentials.TransportCredentials {
 	return &nodeCredentials{c.TransportCredentials.Clone(), c.config, c.files}
 }
 
-// waitForFirstByte waits for the first byte from the server. A gRPC server sends first. In TLS 1.3,
-// a server verifies the client's certificate only after the client has finished its handshake. So
-// the client learns here that the server has refused its certificate.
+// waitForFirstByte blocks until the server sends data, which a gRPC server does first. In TLS 1.3
+// the client finishes its handshake before the server verifies the client certificate, so a
+// rejection only shows up on this read.
 func waitForFirstByte(conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	n, err := conn.Read(first)
@@ -57,7 +57,7 @@ func waitForFirstByte(conn net.Conn) (net.Conn, error) {
 	return &startedConn{conn, first[:n]}, nil
 }
 
-// startedConn is a connection from which some bytes have already been read.
+// startedConn replays the bytes that waitForFirstByte consumed.
 type startedConn struct {
 	net.Conn
 	readBytes []byte
@@ -72,14 +72,14 @@ func (c *startedConn) Read(buf []byte) (int, error) {
 	return c.Conn.Read(buf)
 }
 
-// ExplainHandshake explains the error of a connection to an operator if a certificate is the cause.
-// The parameter config has the TLS settings of the profile. Any other error is returned unchanged.
+// ExplainHandshake rewords a connection error that was caused by a certificate, and returns other
+// errors unchanged. config is the profile's TLS configuration.
 func ExplainHandshake(config *tls.Config, address string, err error) error {
 	return identity.ExplainHandshake(config, "", address, err)
 }
 
-// handshakeErrors has the error of the last failed handshake with each address. It is needed
-// because gRPC passes on only the English text of the error.
+// handshakeErrors maps each address to its last handshake error. gRPC preserves only the English
+// text, so this is how we recover the Chinese.
 var handshakeErrors sync.Map
 
 // handshakeInChinese returns the Chinese text of the handshake error that has the given English
@@ -96,9 +96,8 @@ func handshakeInChinese(text string) (chinese string) {
 
 const handshakeFailed = "authentication handshake failed: "
 
-// handshakeMessage returns the text of a handshake error that this package has made, from the
-// message in which gRPC quotes the text. It returns an empty text for other errors. An operator has
-// to solve such an error, so another attempt does not help.
+// handshakeMessage extracts one of our certificate errors from a gRPC error message. It returns ""
+// for any other error. Certificate errors need an operator, so they are not worth retrying.
 func handshakeMessage(message string) string {
 	_, desc, _ := strings.Cut(message, "desc = ")
 	if plain, err := strconv.Unquote(desc); err == nil {

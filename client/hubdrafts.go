@@ -12,20 +12,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// draftsDomain is the prefix of the bytes that are signed in a request for drafts. Because of the prefix, the
-// signature is not valid for a command.
+// draftsDomain prefixes signed draft requests, so that their signatures cannot be reused for
+// commands.
 const draftsDomain = "risknet/v1 drafts\x00"
 
-// KeptDrafts gives access to the drafts on the hub's nodes. The nodes show them only to the holders
-// of the hub's signing keys.
+// KeptDrafts manages the drafts (commands awaiting more signatures) stored on a hub node. Access
+// requires one of the hub's signing keys.
 type KeptDrafts struct {
 	client  *Client
 	network risk.Hash
 	key     ed25519.PrivateKey
 }
 
-// KeptDrafts returns access to the drafts for the holder of a signing key. It calls the profile's own node,
-// unless the caller has chosen another node.
+// KeptDrafts returns a handle that signs its requests with key. It uses the profile's node, unless
+// the client is pinned to another.
 func (c *Client) KeptDrafts(ctx context.Context, key ed25519.PrivateKey) (*KeptDrafts, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -41,10 +41,10 @@ func (c *Client) KeptDrafts(ctx context.Context, key ed25519.PrivateKey) (*KeptD
 type KeptDraft struct {
 	ID    string
 	Draft *CommandDraft
-	Err   error // the reason why Draft is nil, if it could not be read
+	Err   error // set if the draft could not be parsed
 }
 
-// List returns all drafts. The draft that ends first comes first.
+// List returns all drafts, earliest expiry first.
 func (k *KeptDrafts) List(ctx context.Context) ([]KeptDraft, error) {
 	out, err := k.call(ctx, &apiv1.DraftsCall{})
 	var drafts []KeptDraft
@@ -58,7 +58,7 @@ func (k *KeptDrafts) List(ctx context.Context) ([]KeptDraft, error) {
 	return drafts, err
 }
 
-// Put saves a draft, and replaces an older copy of it.
+// Put saves a draft, replacing any older copy.
 func (k *KeptDrafts) Put(ctx context.Context, d *CommandDraft) error {
 	text, err := d.Encode()
 	if err == nil {
@@ -67,7 +67,7 @@ func (k *KeptDrafts) Put(ctx context.Context, d *CommandDraft) error {
 	return err
 }
 
-// Remove drops a draft.
+// Remove deletes a draft.
 func (k *KeptDrafts) Remove(ctx context.Context, id string) error {
 	_, err := k.call(ctx, &apiv1.DraftsCall{Remove: id})
 	return err
@@ -82,7 +82,7 @@ func (k *KeptDrafts) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 	in := &apiv1.KeepDraftsRequest{Call: data, Key: publicKey(k.key.Public().(ed25519.PublicKey)).ID().String(),
 		Signature: ed25519.Sign(k.key, append([]byte(draftsDomain), data...))}
 	node := k.client
-	if !node.pinned { // each node has its own drafts
+	if !node.pinned { // drafts are not replicated, so do not fail over
 		node = node.homeClient()
 		defer node.Close()
 	}
@@ -100,7 +100,7 @@ func (c *Client) Drafts(ctx context.Context) ([]KeptDraft, error) {
 	return drafts.List(ctx)
 }
 
-// PutDraft saves a draft on the profile's node, and replaces an older copy of it.
+// PutDraft saves a draft on the profile's node, replacing any older copy.
 func (c *Client) PutDraft(ctx context.Context, d *CommandDraft) error {
 	drafts, err := c.ownDrafts(ctx)
 	if err != nil {

@@ -11,19 +11,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentityCheck is the result of verifying a payer's identity again, after a check has returned the advice step_up.
+// IdentityCheck is the result of re-verifying a payer after the advice step_up.
 type IdentityCheck struct {
 	Passed bool
 	Valid  time.Duration // how long the result is valid; zero means 24 hours
-	// Size is the ledger size in the answer that advised this identity check. If a subject of the payment was listed
-	// later, or its listing was revised later, the payer's identity has to be verified again. Zero means the current
-	// size at the node.
+	// Size is the ledger size from the answer that advised step_up. A listing added or revised
+	// after that point requires a new verification. Zero means the node's current size.
 	Size uint64
 }
 
-// AddIdentityCheck reports an identity check to the nodes of the institution. The question must have the subjects of
-// the check that returned step_up. If it has a terminal or a store and no device, the identity check is valid for one
-// payment. Then the question must have the transaction id, the amount and the currency, too.
+// AddIdentityCheck reports an identity check to our nodes. question must contain the subjects of
+// the check that returned step_up.
+//
+// If the subjects include a terminal or store but no device, the result is valid for only one
+// payment. question must then also contain the transaction ID, amount and currency.
 func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {

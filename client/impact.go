@@ -18,26 +18,27 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// ImportForecast is a forecast of the payments that the import of a list would stop. It has the number of
-// subjects of the list that the institution has paid lately, and it is computed before the list is
-// reported. A record with several identifiers is one subject. Subjects that the institution has
-// already listed do not count as paid. Listings that cannot stop payments, such as listings of
-// victims, are left out.
+// ImportForecast estimates the impact of an import before it is sent, by counting how many of its
+// subjects our institution has recently paid.
+//
+// A record with several identifiers counts as one subject. Subjects that we already list do not
+// count as paid. Listings that cannot stop payments, such as those of victims, are ignored.
 type ImportForecast struct {
 	Subjects, PaidSubjects uint64
 	Kind                   risk.Kind // kind of the subjects; zero if there are several kinds
-	Since                  time.Time // time of the oldest payment that a node remembers
+	Since                  time.Time // the oldest payment still on record
 
-	// IsUnusual is set if at least 20 subjects were paid, and their number or share is ten times as
-	// high as in the earlier imports of the list.
+	// IsUnusual is set if at least 20 subjects were paid, and their number or share is ten times
+	// that of earlier imports of the list.
 	IsUnusual bool
-	// StopsPrograms is set if the institution wants programs to stop before an unusual import.
+	// StopsPrograms is set if the institution has configured unattended imports to stop when they
+	// are unusual.
 	StopsPrograms bool
-	// LargestImport is the number of subjects in the largest earlier import; zero if there was none.
+	// LargestImport is the number of subjects in the largest earlier import, or zero.
 	LargestImport uint64
 
-	UnreachableNodes    []string // names of own nodes that did not answer
-	NodesWithoutJournal []string // names of own nodes that remember no payments
+	UnreachableNodes    []string // our nodes that did not respond
+	NodesWithoutJournal []string // our nodes that keep no payment history
 
 	list string
 }
@@ -48,9 +49,9 @@ var (
 	errNoRememberedPayments = errors.New("your nodes remember none yet")
 )
 
-// ForecastImport reads a list in the same way as the import, and sends the tokens (keyed hashes) of its subjects to
-// the institution's nodes. It reports nothing to the network. It calls open only if the nodes remember payments. An
-// error has the reason why the list could not be compared.
+// ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our
+// nodes' payment history. It publishes nothing. open is called only if there is a history to
+// compare with.
 func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (*RowReader, error)) (*ImportForecast, error) {
 	if c.profile.Role() == identity.RoleHub {
 		return nil, errHubHasNoPayments
@@ -78,37 +79,38 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	}
 	forecast := s.finish()
 	forecast.list = im.listName()
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
+	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
 		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.share())
 	})
-	forecast.IsUnusual, forecast.StopsPrograms, forecast.LargestImport = out.GetUnusual(), out.GetStop(), out.GetLargest()
+	forecast.IsUnusual, forecast.StopsPrograms, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
 	return forecast, err
 }
 
-// RecordImport records the forecast for an import, so that later imports of the list can be compared with it. The
-// parameter from is the first leaf (entry of the ledger) of the import, and to is the leaf after its last leaf. The
-// parameter confirmed is true if a person has confirmed that an unusual list is right. If it is false, the
-// institution's inbox gets an entry about the unusual list, and RecordImport returns the id of the entry.
+// RecordImport stores a forecast as the baseline for later imports of the list. The import occupies
+// the ledger entries from up to, but not including, to.
+//
+// confirmed means that a person approved an unusual list. An unusual list without approval creates
+// an inbox entry, whose ID is returned.
 func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool) (entry string, err error) {
 	req := &apiv1.NoteImportRequest{Share: forecast.share(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
 	if forecast.Kind != 0 {
 		req.Kind = forecast.Kind.String()
 	}
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.NoteImportResponse, error) {
+	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.NoteImportResponse, error) {
 		return apiv1.NewImportsClient(conn).NoteImport(ctx, req)
 	})
-	return out.GetEntry(), err
+	return response.GetEntry(), err
 }
 
 func (i *ImportForecast) share() *apiv1.ImportShare {
 	return &apiv1.ImportShare{List: i.list, Subjects: i.Subjects, Paid: i.PaidSubjects}
 }
 
-// listName returns the name under which the institution's nodes compare the imports of a list. It
-// is empty if the list has no name. It does not reveal the name of the file.
+// listName returns the key under which nodes group the imports of a list, or "" for an unnamed
+// list. It does not reveal the file name.
 func (im *Importer) listName() string {
-	copied := *im
-	run := &importRun{Importer: &copied}
+	clone := *im
+	run := &importRun{Importer: &clone}
 	run.markSource()
 	item := &run.Template.Item
 	if item.Origin == unnamedOrigin {
@@ -125,23 +127,22 @@ type forecastSearch struct {
 	batches  map[risk.Kind]*tokenBatch
 
 	forecast         ImportForecast
-	firstIdentifiers map[firstIdentifier]bool // first identifiers of the records that were read so far
+	firstIdentifiers map[firstIdentifier]bool // for skipping duplicate records
 
 	mu     sync.Mutex
-	isPaid map[uint64]bool // by number of the subject; false if it is already listed
+	isPaid map[uint64]bool // by subject number; false if already listed
 }
 
 func newForecastSearch(im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)) *forecastSearch {
 	return &forecastSearch{find: find, keys: im.Keys, reporter: im.Reporter.String(), batches: map[risk.Kind]*tokenBatch{}, firstIdentifiers: map[firstIdentifier]bool{}, isPaid: map[uint64]bool{}}
 }
 
-// firstIdentifier is the first identifier of a record.
 type firstIdentifier struct {
 	kind  risk.Kind
 	token risk.Token
 }
 
-// tokenBatch has tokens of one kind, and for each token the number of its subject.
+// tokenBatch holds tokens (keyed hashes) of one kind, and the subject number of each.
 type tokenBatch struct {
 	kind     risk.Kind
 	tokens   []byte
@@ -149,7 +150,7 @@ type tokenBatch struct {
 }
 
 const (
-	maxBatchTokens  = 1 << 13 // number of tokens in a request
+	maxBatchTokens  = 1 << 13 // tokens per request
 	maxOpenRequests = 2
 )
 
@@ -161,11 +162,11 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 		group.Go(func() error { return s.sendBatch(groupCtx, batch) })
 	}
 	if im.AskCodeTable != nil {
-		im.AskCodeTable = askOnce(im.AskCodeTable) // the import itself will need the same answer
+		im.AskCodeTable = askOnce(im.AskCodeTable) // do not prompt again in the real import
 	}
-	trial := *im
-	trial.To, trial.Standing, trial.Sync, trial.Own, trial.Reject, trial.Progress, trial.Stage = nil, nil, false, nil, nil, nil, nil
-	trial.each = func(report *Report, subjects []token.Subject) error {
+	dryRun := *im
+	dryRun.To, dryRun.Standing, dryRun.Sync, dryRun.Own, dryRun.Reject, dryRun.Progress, dryRun.Stage = nil, nil, false, nil, nil, nil, nil
+	dryRun.each = func(report *Report, subjects []token.Subject) error {
 		if !report.canStopPayments() {
 			return nil
 		}
@@ -174,12 +175,12 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 		}
 		return groupCtx.Err()
 	}
-	_, err := trial.Run(ctx, rows)
+	_, err := dryRun.Run(ctx, rows)
 	for _, batch := range s.batches {
 		send(batch)
 	}
 	if requestErr := group.Wait(); requestErr != nil {
-		return requestErr // a failed request has stopped the reading
+		return requestErr // takes priority, since it is what cancelled Run
 	}
 	return err
 }
@@ -190,9 +191,9 @@ func (r *Report) canStopPayments() bool {
 		(r.Body.Action == 0 || r.Body.Action > risk.Observe)
 }
 
-// add adds a subject to the batches, and returns the full batches.
+// add adds a record's identifiers to the batches, and returns any batches that are now full.
 func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
-	tokens := s.keys.ring.Listed(subjects[0]) // older payments have tokens of the older key
+	tokens := s.keys.ring.Listed(subjects[0]) // includes older keys, to match older payments
 	first := firstIdentifier{subjects[0].Kind, tokens[0].Token}
 	if s.firstIdentifiers[first] {
 		return nil
@@ -225,42 +226,41 @@ func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 	return full
 }
 
-// sendBatch sends a batch to the nodes, and adds their answer to the result.
+// sendBatch queries the nodes for one batch and records the response.
 func (s *forecastSearch) sendBatch(ctx context.Context, batch *tokenBatch) error {
 	req := &apiv1.FindPaidRequest{Tokens: batch.tokens, Reporter: s.reporter}
 	if len(batch.tokens) > 0 {
 		req.Kind = batch.kind.String()
 	}
-	out, err := s.find(ctx, req)
+	response, err := s.find(ctx, req)
 	if isOldNodeError(err) {
 		return errCannotCompare
 	}
 	if err != nil {
 		return err
 	}
-	s.addAnswer(batch, out)
+	s.addAnswer(batch, response)
 	return nil
 }
 
-// addAnswer merges an answer with the earlier answers.
-func (s *forecastSearch) addAnswer(batch *tokenBatch, out *apiv1.FindPaidResponse) {
+func (s *forecastSearch) addAnswer(batch *tokenBatch, response *apiv1.FindPaidResponse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, index := range out.Paid {
+	for _, index := range response.Paid {
 		if int(index) >= len(batch.subjects) {
 			continue
 		}
 		number := batch.subjects[index]
 		wasPaid, hasAnswer := s.isPaid[number]
-		s.isPaid[number] = (wasPaid || !hasAnswer) && !slices.Contains(out.Listed, index)
+		s.isPaid[number] = (wasPaid || !hasAnswer) && !slices.Contains(response.Listed, index)
 	}
-	if out.SinceMs != 0 {
-		if since := time.UnixMilli(out.SinceMs); s.forecast.Since.IsZero() || since.Before(s.forecast.Since) {
+	if response.SinceMs != 0 {
+		if since := time.UnixMilli(response.SinceMs); s.forecast.Since.IsZero() || since.Before(s.forecast.Since) {
 			s.forecast.Since = since
 		}
 	}
-	s.forecast.UnreachableNodes = union(s.forecast.UnreachableNodes, out.Silent)
-	s.forecast.NodesWithoutJournal = union(s.forecast.NodesWithoutJournal, out.WithoutJournal)
+	s.forecast.UnreachableNodes = union(s.forecast.UnreachableNodes, response.Silent)
+	s.forecast.NodesWithoutJournal = union(s.forecast.NodesWithoutJournal, response.WithoutJournal)
 }
 
 func union(a, b []string) []string {
@@ -269,7 +269,7 @@ func union(a, b []string) []string {
 	return slices.Compact(a)
 }
 
-// finish returns the number of paid subjects. It must be called after the last answer.
+// finish counts the paid subjects and returns the forecast. Call it after the last response.
 func (s *forecastSearch) finish() *ImportForecast {
 	for _, isPaid := range s.isPaid {
 		if isPaid {
@@ -279,13 +279,13 @@ func (s *forecastSearch) finish() *ImportForecast {
 	return &s.forecast
 }
 
-// askOnce returns a function that calls ask only once, and then always returns the same answer.
+// askOnce wraps ask so that it runs at most once.
 func askOnce(ask func(*AmbiguousTypeError) (risk.CodeTable, error)) func(*AmbiguousTypeError) (risk.CodeTable, error) {
 	var once sync.Once
 	var table risk.CodeTable
 	var err error
-	return func(unsure *AmbiguousTypeError) (risk.CodeTable, error) {
-		once.Do(func() { table, err = ask(unsure) })
+	return func(ambiguity *AmbiguousTypeError) (risk.CodeTable, error) {
+		once.Do(func() { table, err = ask(ambiguity) })
 		return table, err
 	}
 }

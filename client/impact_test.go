@@ -12,8 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakePayingNodes answers like the nodes of an institution that has paid some merchants and has
-// listed some.
+// fakePayingNodes simulates an institution's payment history and listings.
 type fakePayingNodes struct {
 	keys         *Keyring
 	paid, listed []string // merchants
@@ -98,7 +97,7 @@ func TestListNameIsStable(t *testing.T) {
 	}
 	fraud := nameOf("fraud", "black", "own")
 	if fraud == "" || fraud != nameOf("fraud", "black", "own") || strings.Contains(fraud, "fraud") || len(fraud) > 64 {
-		t.Errorf("the name of the list is %q", fraud)
+		t.Errorf("got list name %q", fraud)
 	}
 	for _, otherName := range []string{nameOf("merchants", "black", "own"), nameOf("fraud", "hint", "own"), nameOf("fraud", "black", "authority:court"), nameOf("", "black", "own")} {
 		if otherName == fraud {

@@ -14,22 +14,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Inbox calls each for every entry of the institution's inbox that has changed since the cursor. It
-// returns after the last entry.
-func (c *Client) Inbox(ctx context.Context, after uint64, states []string, each func(*apiv1.InboxEntry) error) error {
-	in := &apiv1.ListInboxRequest{After: after, States: states}
+// Inbox calls visit for each inbox entry that changed after the cursor.
+func (c *Client) Inbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
+	request := &apiv1.ListInboxRequest{After: after, States: states}
 	for {
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListInboxResponse, error) {
-			return apiv1.NewInboxClient(conn).ListInbox(ctx, in)
+			return apiv1.NewInboxClient(conn).ListInbox(ctx, request)
 		})
 		if err != nil {
 			return err
 		}
-		for _, e := range out.Entries {
-			if err := each(e); err != nil {
+		for _, entry := range out.Entries {
+			if err := visit(entry); err != nil {
 				return err
 			}
-			in.After = e.Cursor
+			request.After = entry.Cursor
 		}
 		if !out.More {
 			return nil
@@ -37,58 +36,56 @@ func (c *Client) Inbox(ctx context.Context, after uint64, states []string, each 
 	}
 }
 
-// FollowInbox reads the entries of the asked node in the same way as [Client.Inbox]. Then it waits
-// for further entries until the context ends, also while the node cannot be reached.
-func (c *Client) FollowInbox(ctx context.Context, after uint64, states []string, each func(*apiv1.InboxEntry) error) error {
+// FollowInbox is like [Client.Inbox], but then waits for new entries until ctx is done. It
+// reconnects if the node becomes unreachable.
+func (c *Client) FollowInbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
 	entries := cursorReader[apiv1.InboxEntry]{cursor: (*apiv1.InboxEntry).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.InboxEntry], error) {
 		return apiv1.NewInboxClient(conn).WatchInbox(ctx, &apiv1.ListInboxRequest{After: after, States: states})
 	}}
-	return entries.read(ctx, c, after, true, each)
+	return entries.read(ctx, c, after, true, visit)
 }
 
-// HandleEntry records the person who handles an entry of the inbox, or the result. Personal numbers in the
-// field By are masked, as in notes.
-func (c *Client) HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {
-	if masked := mask.Text(in.By); masked != in.By {
-		in = proto.CloneOf(in)
-		in.By = masked
+// HandleEntry assigns an inbox entry or records its result. Personal numbers in the By field are
+// masked.
+func (c *Client) HandleEntry(ctx context.Context, request *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {
+	if masked := mask.Text(request.By); masked != request.By {
+		request = proto.CloneOf(request)
+		request.By = masked
 	}
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.InboxEntry, error) {
-		return apiv1.NewInboxClient(conn).HandleEntry(ctx, in)
+		return apiv1.NewInboxClient(conn).HandleEntry(ctx, request)
 	})
 }
 
-// EntryHandler has the methods of a [Client] that [SettleEntry] needs.
+// EntryHandler is the part of [Client] that [SettleEntry] needs.
 type EntryHandler interface {
 	HandleEntry(context.Context, *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
-	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, did risk.Advice, result string) (told bool, err error)
+	TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error)
 }
 
-// SettleEntry marks an entry as done. If the institution took a measure on the listing or has a
-// finding about it, SettleEntry first reports these to the network. Such a report cannot be taken
-// back. So before it reports anything, it asks the node in a dry run whether the node would accept
-// the entry.
-func SettleEntry(ctx context.Context, handler EntryHandler, in *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
-	if measure != 0 || in.Result != "" {
-		dryRun := proto.CloneOf(in)
+// SettleEntry marks an entry as done. If a measure or a finding is given, it first publishes them
+// to the network. Since that cannot be undone, it starts with a dry run to make sure that the node
+// will accept the update.
+func SettleEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
+	if measure != 0 || request.Result != "" {
+		dryRun := proto.CloneOf(request)
 		dryRun.DryRun = true
-		e, err := handler.HandleEntry(ctx, dryRun)
+		entry, err := handler.HandleEntry(ctx, dryRun)
 		if err != nil {
 			return nil, err
 		}
-		if measure != 0 && !TellsOthers(e) {
-			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notToldReasons[e.What], "the entry is about no listing of others"))
+		if measure != 0 && !TellsOthers(entry) {
+			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is about no listing of others"))
 		}
-		if _, err := handler.TellOfEntry(ctx, e, measure, in.Result); err != nil {
+		if _, err := handler.TellOfEntry(ctx, entry, measure, request.Result); err != nil {
 			return nil, err
 		}
 	}
-	return handler.HandleEntry(ctx, in)
+	return handler.HandleEntry(ctx, request)
 }
 
-// notToldReasons has the reason why a measure is not reported to other institutions, by the type of
-// the entry.
-var notToldReasons = func() map[string]string {
+// notSharedReasons explains, by entry type, why a measure cannot be shared with other institutions.
+var notSharedReasons = func() map[string]string {
 	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and other institutions are told only of measures on their listings",
 		"other institutions learn of a complaint from its answer, not from your measure", "the subject is not listed any more, so no other institution is told of your measure"
 	const manyReason = "the entry is about many listings; report your measures with risknet feedback"
@@ -102,21 +99,20 @@ var notToldReasons = func() map[string]string {
 	}
 }()
 
-// TellsOthers reports whether an entry is about one current listing of another institution. The
-// measure and the finding are then reported to other institutions. TellsOthers returns false for an
-// entry about a whole import.
-func TellsOthers(e *apiv1.InboxEntry) bool {
-	return e.GetUndoTo() == 0 && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, e.GetWhat())
+// TellsOthers reports whether measures and findings on this entry are shared with other
+// institutions. That is the case if it concerns a single current listing of another institution,
+// rather than a whole import.
+func TellsOthers(entry *apiv1.InboxEntry) bool {
+	return entry.GetUndoTo() == 0 && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
 
-// TellOfEntry records in the ledger the measure that the institution took on the listing of an
-// entry, and its finding. It returns false if other institutions are not told about such an entry;
-// see [TellsOthers].
-func (c *Client) TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, measure risk.Advice, result string) (isTold bool, err error) {
-	if !TellsOthers(e) {
+// TellOfEntry publishes our measure and finding on the entry's listing. It returns false and does
+// nothing if [TellsOthers] is false.
+func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error) {
+	if !TellsOthers(entry) {
 		return false, nil
 	}
-	id, err := risk.ParseItemID(e.Listing)
+	id, err := risk.ParseItemID(entry.Listing)
 	if err != nil {
 		return false, err
 	}
@@ -141,12 +137,11 @@ func (c *Client) TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, measure r
 	return err == nil, err
 }
 
-// maxWatchedTokens is the largest number of tokens in one message.
+// maxWatchedTokens is the maximum number of tokens in one message.
 const maxWatchedTokens = 50_000
 
-// WatchSubjects makes the client's own node watch some subjects: the node then reports new listings
-// of these subjects in the inbox. The new subjects replace all watched subjects of the same kind.
-// WatchSubjects returns the number of watched subjects of this kind.
+// WatchSubjects asks our node to create an inbox entry whenever one of these subjects is listed. It
+// replaces all watched subjects of that kind, and returns their new count.
 func (c *Client) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return tokens[i] })
 }
@@ -159,13 +154,13 @@ func (c *Client) WatchTokens(ctx context.Context, kind risk.Kind, tokens []risk.
 func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, token func(i int) *apiv1.AskedToken) (watched uint64, err error) {
 	total := uint64(count)
 	for next, isFirst := 0, true; isFirst || next < count; isFirst = false {
-		part := make([]*apiv1.AskedToken, min(count-next, maxWatchedTokens))
-		for i := range part {
-			part[i] = token(next + i)
+		batch := make([]*apiv1.AskedToken, min(count-next, maxWatchedTokens))
+		for i := range batch {
+			batch[i] = token(next + i)
 		}
-		next += len(part)
+		next += len(batch)
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WatchSubjectsResponse, error) {
-			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Tokens: part, Total: total})
+			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Tokens: batch, Total: total})
 		})
 		if err != nil && !isFirst {
 			return watched, fmt.Errorf("watch: only %d of %d subjects are watched; give the whole list again: %w", watched, total, err)

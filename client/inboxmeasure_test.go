@@ -9,9 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution's measure on a listing is reported to other institutions. An entry about all
-// payments of an import names only one of thousands of listings, so the measure would be reported
-// for the wrong listing.
+// An inbox entry about a whole import refers to just one of thousands of listings. Publishing a
+// measure for it would attach the measure to an arbitrary listing.
 func TestMeasureOnWholeImportIsNotReported(t *testing.T) {
 	inbox := &fakeInbox{InboxEntry: &apiv1.InboxEntry{Id: "payments-1", What: "payments_passed", Listing: "51.7", UndoFrom: 51, UndoTo: 57}}
 	_, err := SettleEntry(t.Context(), inbox, &apiv1.HandleEntryRequest{Id: "payments-1", State: "done"}, risk.HoldFunds)

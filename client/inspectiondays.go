@@ -10,28 +10,28 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// inspectedRow is one result of a merchant, in a file that is not imported yet.
+// inspectedRow is one inspection result, as read in the pass before the import.
 type inspectedRow struct {
 	line           int
-	time           int64 // time of the inspection in milliseconds; 0 if missing
+	time           int64 // Unix milliseconds; 0 if missing
 	nextInspection int64
 	result         string
 }
 
-// latestRow is the line with the latest result of a merchant. If two results contradict each other,
-// it has the lines of both.
+// latestRow identifies the line with a merchant's latest result. If two results conflict,
+// contradicting is the second line.
 type latestRow struct {
 	line, contradicting int
-	hasTime             bool // the line has the time of the inspection
+	hasTime             bool // the line includes an inspection time
 	merchant            token.Subject
 }
 
-// Latest reads a file of inspections to its end before the import. If a merchant has several results, only the latest
-// result counts, even if it is not in the last line. If it is not clear which result is the latest, the import
-// refuses all of them.
+// Latest scans a file of inspections before the import to find each merchant's latest result, which
+// need not be on the last line. The import accepts only that result. If the order is unclear, it
+// rejects all of the merchant's results.
 func (r *Report) Latest(rows *RowReader) error {
 	if zone := rows.Zone(); zone != time.Local {
-		r.now = r.now.In(zone) // a date in the file is a day in this time zone
+		r.now = r.now.In(zone) // dates in the file use this zone
 	}
 	merchants, subjects := map[string][]inspectedRow{}, map[string]token.Subject{}
 	for {
@@ -55,8 +55,7 @@ func (r *Report) Latest(rows *RowReader) error {
 	return nil
 }
 
-// readInspection reads the valid fields of a line. The import later reports the invalid fields as
-// errors.
+// readInspection parses a row, ignoring invalid fields. The import reports those later.
 func readInspection(rows *RowReader, row *Row) (merchant token.Subject, inspected inspectedRow) {
 	inspected.line = row.Line
 	for i, cell := range row.Cells {
@@ -76,8 +75,7 @@ func readInspection(rows *RowReader, row *Row) (merchant token.Subject, inspecte
 	return merchant, inspected
 }
 
-// findLatest finds the line that counts. It ignores lines without a result, because the import
-// refuses them.
+// findLatest picks the latest of a merchant's rows. Rows without a result are ignored.
 func findLatest(list []inspectedRow) latestRow {
 	list = slices.DeleteFunc(list, func(inspected inspectedRow) bool { return inspected.result == "" })
 	if len(list) == 0 {
@@ -98,7 +96,8 @@ func findLatest(list []inspectedRow) latestRow {
 	return latestRow{line: latest.line, hasTime: latest.time != 0}
 }
 
-// setInspectionTime reads the time of the inspection. Spreadsheets write a date as midnight, so midnight means the whole day.
+// setInspectionTime parses the inspection time. Midnight means the whole day, because spreadsheets
+// store dates that way.
 func (r *Report) setInspectionTime(text string) error {
 	s, err := parseSpan(text, r.now.Location())
 	if err != nil {
@@ -108,8 +107,8 @@ func (r *Report) setInspectionTime(text string) error {
 		return bilingual.Errorf("%s 尚未到来，请填写本次巡检的日期；下次巡检日期请另列填写",
 			"%s is in the future; give the day of this inspection, and put the day of the next one into the column next", text)
 	}
-	if at := time.UnixMilli(s.first).In(r.now.Location()); !s.day && at.Format(time.TimeOnly) == "00:00:00" {
-		s.last = at.AddDate(0, 0, 1).UnixMilli() - 1
+	if start := time.UnixMilli(s.first).In(r.now.Location()); !s.day && start.Format(time.TimeOnly) == "00:00:00" {
+		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1
 	}
 	r.hasDays = r.hasDays || s.day
 	r.inspectedOn, r.Body.Found = s, s.first

@@ -16,43 +16,43 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Results of inspections of merchants (数字化巡检) are imported as reports of the institution. A merchant that has failed
-// is put on the watch list until some time after its next inspection. If a merchant has passed, the import treats its
-// listing as withdrawn by the source. The reports have an origin that no other report has. So an import of
-// inspections ends only listings that were made from inspections, even if another machine has imported them.
+// Merchant inspection results (数字化巡检) are imported as ordinary reports. A merchant that fails goes
+// on the watch list until shortly after its next inspection. A merchant that passes has that
+// listing withdrawn.
+//
+// These reports use a dedicated source name. An inspection import therefore lifts only inspection
+// listings, whichever machine imported them.
 
-// InspectionCode is the risk code of merchants that have failed an inspection. The code is not one
-// of the codes of the PCAC (中国支付清算协会), so such a listing never replaces another listing of the
-// institution.
+// InspectionCode is the risk code for a failed inspection. It lies outside the standard codes of
+// the Payment & Clearing Association of China, so these listings never replace other listings.
 const InspectionCode = 801
 
 const (
-	// inspectionSource is a name that no file can have; see SourceOf.
+	// inspectionSource cannot collide with a source derived from a file name; see SourceOf.
 	inspectionSource = "inspections/merchants"
-	// lateInspection is the time for which a merchant stays listed after the day of its next
-	// inspection.
-	lateInspection = 30 * 24 * time.Hour
-	// maxSingleLookups is the largest number of merchants that are looked up one by one. For more
-	// merchants, the node exports all listings of the institution.
+	// inspectionGrace is how long a merchant stays listed after its next inspection is due.
+	inspectionGrace = 30 * 24 * time.Hour
+	// maxSingleLookups is the most merchants that are looked up individually. Beyond that, all our
+	// listings are exported instead.
 	maxSingleLookups = 1000
 )
 
-// inspections has the results in one import of inspections. All reports of the import share it.
+// inspections is the state shared by all reports of one inspection import.
 type inspections struct {
-	results map[string]inspection // by the merchant's identifier in normal form
-	latest  map[string]latestRow  // latest result of each merchant, if the file was read before
+	results map[string]inspection // by normalised merchant identifier
+	latest  map[string]latestRow  // set by Report.Latest
 	earlier map[string]*earlierResults
 	passed  []passedMerchant
-	days    map[string]string // by listing, the day on which the merchant has passed
-	note    string            // reason for ending a listing
+	days    map[string]string // date of the passed inspection, by listing ID
+	note    string            // the reason given when lifting
 }
 
 type passedMerchant struct {
 	token.Subject
-	day string // day of the inspection; empty if the file does not have it
+	day string // date of the inspection, if known
 }
 
-// inspection is a result that the import has read, and its line in the file.
+// inspection is a result and its line in the file.
 type inspection struct {
 	hasPassed bool
 	line      int
@@ -66,7 +66,6 @@ type Inspection struct {
 	Note     string `json:"note,omitempty"`
 }
 
-// inspectionTable has the columns that a file of inspections may have.
 var inspectionTable = []listfile.Field{
 	{Name: "merchant", Required: true}, {Name: "result", Required: true}, {Name: "next"}, {Name: "note"}, {Name: "note_zh"},
 	{Name: "time", Titles: "巡检日期 巡检时间 检查日期 检查时间 本次巡检日期 日期 inspected inspected_on inspection_date inspection_time date"},
@@ -83,8 +82,8 @@ var inspectionFields = func() map[string]func(*Report, string) error {
 	return fields
 }()
 
-// NewInspectionReport returns the template for an import of inspections. The note is the reason for
-// ending listings.
+// NewInspectionReport returns the template for an inspection import. note is the reason given when
+// a listing is lifted.
 func NewInspectionReport(now time.Time, note string) Report {
 	r := NewReport(risk.KindMerchant, now)
 	r.Item.List, r.Item.Level, r.Item.Code, r.Item.SourceDate = risk.ListWatch, 3, InspectionCode, now.UnixMilli()
@@ -97,8 +96,7 @@ func NewInspectionReport(now time.Time, note string) Report {
 	return r
 }
 
-// setResult reads a result. If the merchant has passed, its listing counts as withdrawn by the
-// source.
+// setResult parses a result. Passing marks the listing as delisted.
 func (r *Report) setResult(text string) error {
 	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
 		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is no result; write passed or failed (合格 or 不合格)", text)
@@ -109,17 +107,17 @@ func (r *Report) setResult(text string) error {
 	return nil
 }
 
-// setNextInspection reads the day of the next inspection. From this day on, the listing is due for
-// review.
+// setNextInspection parses the date of the next inspection, which also becomes the listing's review
+// date.
 func (r *Report) setNextInspection(text string) error {
 	first, err := r.parseBegin(text)
 	if err != nil {
 		return err
 	}
 	last, _ := r.parseEnd(text)
-	r.Body.Review, r.Item.Expiry = first, last+lateInspection.Milliseconds()
-	// This text distinguishes a new inspection from an old inspection, in case a complaint has
-	// ended the old listing.
+	r.Body.Review, r.Item.Expiry = first, last+inspectionGrace.Milliseconds()
+	// A new reference lets the merchant be listed again after a complaint ended the previous
+	// listing.
 	r.Body.Reference = "next inspection " + time.UnixMilli(first).In(r.now.Location()).Format(time.DateOnly)
 	return nil
 }
@@ -133,7 +131,7 @@ func (r *Report) validateInspection() error {
 		return bilingual.Errorf("巡检结果：未填写，请填写 合格 或 不合格", "result: is missing; write passed or failed")
 	case r.Body.Review == 0:
 		return bilingual.Errorf("下次巡检日期：未填写，请按 2027-01-15 填写", "next: is missing; give the day of the next inspection, such as 2027-01-15")
-	case r.Item.Expiry-lateInspection.Milliseconds() <= r.now.UnixMilli():
+	case r.Item.Expiry-inspectionGrace.Milliseconds() <= r.now.UnixMilli():
 		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: is past; give the day of the next inspection")
 	case r.Item.Expiry > r.now.UnixMilli()+risk.MaxListingMillis:
 		return bilingual.Errorf("下次巡检日期：距今超过五年，请核对", "next: is more than five years away; check the date")
@@ -141,8 +139,8 @@ func (r *Report) validateInspection() error {
 	return nil
 }
 
-// addResult records a result. It returns an error if the file has another result of the merchant that contradicts
-// this result, or if the file has a later result, which counts in place of this result.
+// addResult records a result. It returns an error if another result for the merchant conflicts with
+// it or supersedes it.
 func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 	previous, hasResult := i.results[s.Value]
 	hasPassed := r.isTakenBack()
@@ -194,7 +192,7 @@ type inspectedMerchants struct {
 	importer *Importer
 }
 
-func (m *inspectedMerchants) Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error {
+func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(*apiv1.Listing) error) error {
 	results := m.importer.Template.inspections
 	results.days = map[string]string{}
 	if len(results.passed) > maxSingleLookups {
@@ -208,7 +206,7 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, each func(*
 			if day := days[risk.Token(l.Token)]; day != "" {
 				results.days[l.Id] = day
 			}
-			return each(l)
+			return visit(l)
 		})
 	}
 	for _, merchant := range results.passed {
@@ -221,7 +219,7 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, each func(*
 				continue
 			}
 			results.days[l.Id] = merchant.day
-			if err := each(l); err != nil {
+			if err := visit(l); err != nil {
 				return err
 			}
 		}
@@ -233,17 +231,17 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, each func(*
 func InspectionRows(list []Inspection) (*RowReader, error) {
 	var rows bytes.Buffer
 	for _, entry := range list {
-		record, _ := json.Marshal(entry) // a struct of texts can always be encoded
+		record, _ := json.Marshal(entry) // cannot fail for a struct of strings
 		rows.Write(append(record, '\n'))
 	}
 	return OpenInspections(&rows, RowOptions{Format: FormatNDJSON})
 }
 
-// AreInspections returns an error if a file has results of inspections. If such a file were
-// imported as a list, merchants that have passed would be listed, too.
-func AreInspections(unused []string) error {
+// AreInspections returns an error if a file's unused column titles suggest that it contains
+// inspection results. Importing it as a blacklist would also list the merchants that passed.
+func AreInspections(unusedTitles []string) error {
 	hints := 0
-	for _, title := range unused {
+	for _, title := range unusedTitles {
 		title = strings.ToLower(strings.TrimSpace(title))
 		if strings.Contains(title, "巡检结果") || strings.Contains(title, "inspection") {
 			hints = 2

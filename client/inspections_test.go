@@ -48,7 +48,7 @@ func TestInspectionTablesAreRead(t *testing.T) {
 	}
 }
 
-// A table may be sorted in either order, so only its dates show which result is the latest.
+// A table may be sorted either way, so only the dates show which result is the latest.
 func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct{ text, want string }{
@@ -63,7 +63,7 @@ func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
 	} {
 		template := NewInspectionReport(now, "")
 		var rows *RowReader
-		for range 2 { // the file is read once for the latest results, and then imported
+		for range 2 { // open once for Latest and once for the import
 			var err error
 			if rows, err = OpenInspections(strings.NewReader(c.text), RowOptions{Format: FormatCSV}); err != nil {
 				t.Fatal(name, err)

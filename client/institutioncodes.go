@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// InstitutionCodes returns the directory of the codes and names of institutions.
+// InstitutionCodes returns the directory of acquirer and bank codes, with their aliases.
 func (c *Client) InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.InstitutionCodesResponse, error) {
 		return apiv1.NewRegistryClient(conn).InstitutionCodes(ctx, &apiv1.InstitutionCodesRequest{})
@@ -26,8 +26,7 @@ func (c *Client) InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, 
 	return decodeCodes(out.GetCodes())
 }
 
-// decodeCodes decodes a directory. It leaves out kinds of identifiers that this program does not know, because it
-// makes no tokens (keyed hashes) of them.
+// decodeCodes decodes a directory, ignoring identifier kinds that this version does not know.
 func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 	directory := &risk.InstitutionCodes{Version: in.GetVersion(), Closed: in.GetClosed()}
 	for _, institution := range in.GetInstitutions() {
@@ -48,10 +47,10 @@ func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 	return directory, nil
 }
 
-// OtherInstitutionNames returns the other names that the directory has for some institutions: their codes, and
-// their names in other languages. It leaves out retired names.
+// OtherInstitutionNames returns the codes and aliases of each institution, other than the given
+// name and retired names.
 func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []string) map[string][]string {
-	entries := map[string][]int{} // indexes of the entries with a name
+	entries := map[string][]int{} // directory indexes by name
 	for i := range directory.List {
 		for _, otherName := range directory.List[i].Names {
 			entries[otherName.Name] = append(entries[otherName.Name], i)
@@ -60,7 +59,7 @@ func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []stri
 	otherNames := map[string][]string{}
 	for _, institution := range institutions {
 		name, err := token.NormaliseCode(0, institution)
-		if err != nil { // the directory has no such name
+		if err != nil { // not a valid name, so not in the directory
 			continue
 		}
 		for _, i := range entries[name] {
@@ -74,19 +73,19 @@ func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []stri
 	return otherNames
 }
 
-// useCodes adds a directory of institution codes to a keyring. The node has sent both together. The keyring then uses
-// these codes to make tokens.
+// useCodes makes the keyring resolve institution codes with this directory when it hashes
+// identifiers.
 func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
 	directory, err := decodeCodes(in)
 	if err == nil {
-		k.codes = token.NewCodes(directory, 0) // at time 0, retired names are looked up, which costs little
+		k.codes = token.NewCodes(directory, 0) // time 0 also includes retired names
 		k.ring = k.ring.WithCodes(k.codes)
 	}
 	return err
 }
 
-// reportUnknownCodes adds a reason to an answer for each institution code that is not in the
-// directory. The node cannot do this, because it receives only tokens.
+// reportUnknownCodes adds a reason to the answer for each institution code that is not in the
+// directory. The node cannot do this, because it sees only hashes.
 func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
@@ -103,19 +102,17 @@ func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	}
 }
 
-// UnlistedCodes has the number of records in an import whose institution code is retired or not in
-// the directory.
+// UnlistedCodes counts an import's records by unknown or retired institution code.
 type UnlistedCodes struct{ Records map[UnlistedCode]int }
 
-// UnlistedCode is a code that is retired or not in the directory, for one kind of identifier.
+// UnlistedCode is an unknown or retired code for one identifier kind.
 type UnlistedCode struct {
 	Kind    risk.Kind
 	Code    string
 	Retired bool
 }
 
-// Lines returns a line about each code. The most frequent codes come first. If there are many, the
-// last line has only the number of the other codes.
+// Lines describes the most frequent codes, one per line, followed by a count of the rest.
 func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
 	const maxShown = 5
 	codes := slices.SortedFunc(maps.Keys(u.Records), func(a, b UnlistedCode) int {
@@ -134,7 +131,7 @@ func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
 	return lines
 }
 
-// String describes the fault of the code.
+// String says what is wrong with the code.
 func (u UnlistedCode) String() string {
 	if u.Retired {
 		return fmt.Sprintf("the institution code %q is retired", u.Code)
@@ -142,8 +139,7 @@ func (u UnlistedCode) String() string {
 	return fmt.Sprintf("no institution has the code %q", u.Code)
 }
 
-// Cure suggests the code that has replaced this code. If there is no such code, it names the
-// command that lists all codes, and similar codes.
+// Cure suggests the code's successor, or else similar codes and the command that lists them all.
 func (u UnlistedCode) Cure(codes *token.Codes) string {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
 		return "use " + current
@@ -151,9 +147,9 @@ func (u UnlistedCode) Cure(codes *token.Codes) string {
 	return "see risknet institution code list" + rules.Suggest(u.Code, codes.InUse(u.Kind))
 }
 
-// countInstitutionCode counts a record if its institution code is retired or not in the directory.
-// If the hub has closed the directory, it returns an error instead. It still accepts an old name of
-// an institution that has a current code, because the meaning of the name is clear.
+// countInstitutionCode counts a record whose institution code is unknown or retired. If the
+// directory is closed (declared complete by the hub), it returns an error instead. Even then, a
+// retired alias of an active institution is accepted.
 func (run *importRun) countInstitutionCode(s token.Subject) error {
 	if run.Keys == nil || run.anyCode {
 		return nil

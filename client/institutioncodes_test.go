@@ -36,7 +36,7 @@ func directoryText(d *risk.InstitutionCodes) string {
 	return strings.Join(institutions, " | ")
 }
 
-// The change that the client prepares has the same result in the network.
+// Each edit is sent to the network, and the resulting directory is read back.
 func TestInstitutionCodesAreChanged(t *testing.T) {
 	const acquirers, banks = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindStore), risk.KindSet(1 << risk.KindAccount)
 	network := newNetwork(t)
@@ -132,7 +132,7 @@ func TestImportReportsUnknownInstitutionCodes(t *testing.T) {
 	want := `merchant: no institution has the code "JIALAN" (2 records); see risknet institution code list; did you mean "JIALIAN"?
 merchant: the institution code "嘉联" is retired (1 record); use 48021000`
 	if lines := strings.Join(got.Unlisted.Lines(source.keys), "\n"); lines != want {
-		t.Errorf("the lines are\n%s", lines)
+		t.Errorf("got lines\n%s", lines)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestClosedDirectoryRejectsUnknownCodes(t *testing.T) {
 	}
 }
 
-// The vectors have codes that do not belong to any institution.
+// The conformance test vectors use institution codes that are not in the directory.
 func TestConformanceVectorsAreListedUnderAClosedDirectory(t *testing.T) {
 	source := newAcquirerSource(t, true)
 	if listed, err := client.PublishConformance(t.Context(), source.n.author(), source.keys); err != nil || listed < int(risk.Kinds)-1 {
@@ -156,7 +156,7 @@ func TestConformanceVectorsAreListedUnderAClosedDirectory(t *testing.T) {
 	}
 }
 
-// If the vectors are published again under a new token key, no listing stays under the old key.
+// Republishing the vectors under a new hashing key leaves no listings under the old key.
 func TestConformanceVectorsMoveToTheNewerTokenKey(t *testing.T) {
 	network := newNetwork(t)
 	keys, err := client.NewKeyring(keyringResponse(1))

@@ -2,9 +2,9 @@ package client
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// InstitutionLetters returns the letters of each institution, by its reporting id: A, B, …, Z, AA, AB, … People who
-// do not know the names of institutions read these letters in their place. They follow the order of admission, so an
-// institution's letters never change.
+// InstitutionLetters maps each reporter ID to a short label: A, B, …, Z, AA, AB, … The labels are
+// shown to users who may not see institution names. They follow the order of admission, so they
+// never change.
 func InstitutionLetters(institutions []*apiv1.Institution) map[string]string {
 	letters := map[string]string{}
 	for i, institution := range inOrderOfAdmission(institutions) {

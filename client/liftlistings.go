@@ -12,22 +12,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// liftWithdrawn lifts listings, or counts them in a dry run. It is no error if a listing has ended
-// in the meantime.
+// liftWithdrawn lifts listings, or just counts them in a dry run. Listings that have already ended
+// are ignored.
 func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, note string) error {
 	return run.liftFor(ctx, risk.LiftWithdrawn, ids, note)
 }
 
-// liftFor sends the commands that lift listings, several at the same time. A case has the listings of one report.
-// Commands that take listings out of a case are sent one after the other, because each command changes the case for
-// the next command.
+// liftFor lifts listings using concurrent commands. LiftAlone commands are sent one at a time,
+// because each removes a listing from its case (a group of listings) and so affects the next
+// command.
 func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
 	if run.To == nil || len(ids) == 0 {
 		run.result.Lifted += len(ids)
 		return nil
 	}
-	// Nodes store listings in the order of their ids. If the ids are sorted, a node needs only a
-	// fifth of the time to lift them.
+	// Nodes store listings in ID order, and lift them five times faster if the IDs are sorted.
 	slices.SortFunc(ids, func(a, b risk.ListingID) int {
 		return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
 	})
@@ -37,17 +36,17 @@ func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids [
 		group.SetLimit(1)
 	}
 	addDone := run.beginStage("lift", len(ids))
-	for part := range slices.Chunk(ids, risk.MaxItems) {
+	for batch := range slices.Chunk(ids, risk.MaxItems) {
 		if groupCtx.Err() != nil {
 			break
 		}
 		group.Go(func() error {
-			items, bodies := liftItems(reason, note, part)
+			items, bodies := liftItems(reason, note, batch)
 			receipt, err := sendItems(groupCtx, run.To, items, bodies)
 			if err != nil {
 				return fmt.Errorf("lift: %w", err)
 			}
-			return run.countLifted(part, receipt, addDone)
+			return run.countLifted(batch, receipt, addDone)
 		})
 	}
 	if err := group.Wait(); err != nil {
@@ -60,13 +59,13 @@ func (run *importRun) liftFor(ctx context.Context, reason risk.LiftReason, ids [
 func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, addDone func(int)) error {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	for i, out := range receipt.Outcomes {
+	for i, outcome := range receipt.Outcomes {
 		switch {
-		case out.Status == risk.Lifted.String():
+		case outcome.Status == risk.Lifted.String():
 			run.result.Lifted++
-		case out.Refusal == risk.Ended.String() || out.Refusal == risk.NotFound.String():
+		case outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String():
 		default:
-			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], out.Refusal, cureOf(out.Refusal))
+			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], outcome.Refusal, cureOf(outcome.Refusal))
 		}
 	}
 	run.result.addLeaf(receipt.Leaf)
@@ -74,16 +73,16 @@ func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, 
 	return nil
 }
 
-// beginStage reports that the import begins a new stage, such as lifting listings. It returns a function that is
-// called with the number of further items that are done. Calls of that function must not overlap.
-func (run *importRun) beginStage(name string, total int) func(more int) {
+// beginStage announces a new import stage for progress reporting. Call the returned function with
+// the number of newly finished items. It is not safe for concurrent use.
+func (run *importRun) beginStage(name string, total int) func(finished int) {
 	if run.Stage == nil {
 		return func(int) {}
 	}
 	report, done := run.Stage(name, total), 0
-	return func(more int) {
+	return func(finished int) {
 		doneBefore := done
-		if done += more; done/risk.MaxItems > doneBefore/risk.MaxItems || done == total {
+		if done += finished; done/risk.MaxItems > doneBefore/risk.MaxItems || done == total {
 			report(done)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// deviceNames returns a list with the given number of devices.
+// deviceNames returns a list of count devices.
 func deviceNames(count int) string {
 	var text strings.Builder
 	for i := range count {
@@ -22,7 +22,6 @@ func deviceNames(count int) string {
 	return text.String()
 }
 
-// An import reports its progress while it lifts many listings.
 func TestImportReportsProgressOfLift(t *testing.T) {
 	const count = 3*risk.MaxItems + 7
 	source := newSource(t, newNetwork(t), risk.KindDevice)
@@ -44,8 +43,7 @@ func TestImportReportsProgressOfLift(t *testing.T) {
 	}
 }
 
-// If one of many commands to lift listings fails, the import returns its error, and counts the listings that were
-// lifted before.
+// When a lift command fails, the import returns the error and still counts the earlier lifts.
 func TestFailedLiftReturnsError(t *testing.T) {
 	const count = 20 * risk.MaxItems
 	source := newSource(t, newNetwork(t), risk.KindDevice)

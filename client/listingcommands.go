@@ -11,40 +11,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ListingOutcomes has the outcomes of one or more commands about listings. An outcome says what the network has done
-// with one listing.
+// ListingOutcomes holds the per-listing results of one or more commands.
 type ListingOutcomes struct {
-	Outcomes  []*apiv1.Outcome // outcomes in the order of the listings
-	FirstLeaf uint64           // leaf of the first command
+	Outcomes  []*apiv1.Outcome // in the order of the listings
+	FirstLeaf uint64           // ledger index of the first command
 	Size      uint64           // ledger size after the last command
 }
 
 // IsRefusedAsEnded reports whether a command was refused because the listing had already ended.
-func IsRefusedAsEnded(out *apiv1.Outcome) bool { return out.Refusal == risk.Ended.String() }
+func IsRefusedAsEnded(outcome *apiv1.Outcome) bool { return outcome.Refusal == risk.Ended.String() }
 
 // isWithoutEffect reports whether a command was refused because the listing had ended or needed no change.
-func isWithoutEffect(out *apiv1.Outcome) bool {
-	return IsRefusedAsEnded(out) || out.Refusal == risk.NothingToDo.String()
+func isWithoutEffect(outcome *apiv1.Outcome) bool {
+	return IsRefusedAsEnded(outcome) || outcome.Refusal == risk.NothingToDo.String()
 }
 
-// SendInCommands sends commands about any number of listings, with at most maxItems listings in each.
-// The function send sends one command, for example with [Lift], [Suspend], [Tell] or [Found]. The
-// function progress may be nil. It is called with the number of listings that have an outcome.
+// SendInCommands splits ids into batches of up to maxItems and calls send for each, typically to
+// run [Lift], [Suspend], [Tell] or [Found]. If progress is not nil, it is called with the number of
+// listings processed so far.
 //
-// If one of several listings had already ended or needed no change, that is no error, so an
-// interrupted call can be repeated. Any other refusal ends the call, and the result has the
-// outcomes of the commands that were sent. For a single listing, such a refusal is an error,
-// because scripts name one listing at a time and read the exit code.
-func SendInCommands(ids []risk.ListingID, maxItems int, send func(part []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
+// A listing that has already ended or needs no change is not an error, so an interrupted call can
+// be repeated. The exception is a call with a single ID, where scripts rely on the exit code. Any
+// other refusal stops the call, which then returns the outcomes so far.
+func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
 	result := &ListingOutcomes{}
 	var draftErr error
-	for part := range slices.Chunk(ids, maxItems) {
-		receipt, err := send(part)
+	for batch := range slices.Chunk(ids, maxItems) {
+		receipt, err := send(batch)
 		if isDrafted(err) {
 			draftErr = err // all commands are in the same draft
 			continue
 		}
-		if len(receipt.GetOutcomes()) != len(part) {
+		if len(receipt.GetOutcomes()) != len(batch) {
 			if err == nil {
 				err = bilingual.Errorf("节点未返回每条名单记录的结果，请升级节点", "the receipt does not have an outcome for each listing; update the node")
 			}
@@ -54,9 +52,9 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(part []risk.Li
 			result.FirstLeaf = receipt.Leaf
 		}
 		result.Outcomes, result.Size = append(result.Outcomes, receipt.Outcomes...), receipt.Leaf+1
-		for i, out := range receipt.Outcomes {
-			if out.Status == risk.Refused.String() && (len(ids) == 1 || !isWithoutEffect(out)) {
-				return result, refusalOf(part[i], out)
+		for i, outcome := range receipt.Outcomes {
+			if outcome.Status == risk.Refused.String() && (len(ids) == 1 || !isWithoutEffect(outcome)) {
+				return result, refusalOf(batch[i], outcome)
 			}
 		}
 		if progress != nil {
@@ -66,33 +64,32 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(part []risk.Li
 	return result, draftErr
 }
 
-func refusalOf(id risk.ListingID, out *apiv1.Outcome) error {
-	return bilingual.Errorf("网络拒绝了对名单记录 %s 的操作：%v", "listing %s: %w", id, refusal(out.Refusal))
+func refusalOf(id risk.ListingID, outcome *apiv1.Outcome) error {
+	return bilingual.Errorf("网络拒绝了对名单记录 %s 的操作：%v", "listing %s: %w", id, refusal(outcome.Refusal))
 }
 
-// maxReporterWait is the time for which ReportersOf waits for a listing that was just reported at another node.
+// maxReporterWait is how long ReportersOf waits for a new listing to replicate.
 const maxReporterWait = 2 * time.Second
 
-// ReportersOf returns the reporting id of each listing's reporter, in the order of the listings. It
-// returns an error if the network does not know a listing.
+// ReportersOf returns the reporter ID of each listing. It returns an error if a listing is unknown.
 func (c *Client) ReportersOf(ctx context.Context, ids ...risk.ListingID) (reporters []string, err error) {
-	for part := range slices.Chunk(ids, risk.MaxItems) {
-		partReporters, unknown := []string(nil), 0
-		for began := time.Now(); ; {
-			if _, partReporters, err = c.SealingKeys(ctx, part...); err != nil {
+	for batch := range slices.Chunk(ids, risk.MaxItems) {
+		batchReporters, unknownIndex := []string(nil), 0
+		for start := time.Now(); ; {
+			if _, batchReporters, err = c.SealingKeys(ctx, batch...); err != nil {
 				return nil, err
 			}
-			if len(partReporters) != len(part) {
+			if len(batchReporters) != len(batch) {
 				return nil, errors.ErrUnsupported // an older node does not return reporters
 			}
-			if unknown = slices.Index(partReporters, ""); unknown < 0 {
+			if unknownIndex = slices.Index(batchReporters, ""); unknownIndex < 0 {
 				break
 			}
-			if time.Since(began) > maxReporterWait || !pause(ctx, firstWait) {
-				return nil, errors.Join(ctx.Err(), refusalOf(part[unknown], &apiv1.Outcome{Refusal: risk.NotFound.String()}))
+			if time.Since(start) > maxReporterWait || !pause(ctx, firstWait) {
+				return nil, errors.Join(ctx.Err(), refusalOf(batch[unknownIndex], &apiv1.Outcome{Refusal: risk.NotFound.String()}))
 			}
 		}
-		reporters = append(reporters, partReporters...)
+		reporters = append(reporters, batchReporters...)
 	}
 	return reporters, nil
 }

@@ -11,12 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// refusingSender answers commands about listings. It refuses the listings in the map refusals,
-// which are named by their items.
+// refusingSender refuses the listings whose item numbers are in refusals.
 type refusingSender struct {
 	refusals map[uint16]risk.Refusal
 	commands []int // number of listings in each command
-	fails    int   // number of the command that gets no answer
+	fails    int   // the command that fails, counting from 1
 }
 
 func (r *refusingSender) send(ids []risk.ListingID) (*apiv1.Receipt, error) {
@@ -61,7 +60,7 @@ func TestListingsAreSplitIntoCommands(t *testing.T) {
 	}
 	single := refusingSender{refusals: map[uint16]risk.Refusal{0: risk.Ended}}
 	if _, err := SendInCommands(ids[:1], 4, single.send, nil); err == nil || !strings.HasPrefix(err.Error(), "listing 41.0: ended: ") {
-		t.Errorf("the error for a single listing that had already ended is %v", err)
+		t.Errorf("single ended listing: got error %v", err)
 	}
 	if got := fmt.Sprint(refusalOf(ids[3], &apiv1.Outcome{Refusal: risk.NotFound.String()})); got != "listing 41.3: not_found: there is no such listing" {
 		t.Errorf("got %q", got)

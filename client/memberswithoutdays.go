@@ -10,31 +10,32 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// AddMembersWithoutDays adds to an auditor's report the institutions that have nodes and have closed no day of the
-// month. An institution closes a day when it reports the figures of its payments on that day. The report of the hub
-// already has these institutions. The hub itself closes no days, so it must not be added. The records of the network
-// have only the reporting id of the hub, and an auditor finds its name in openings.txt.
+// AddMembersWithoutDays completes an auditor's monthly report with the institutions that run nodes
+// but submitted no daily figures. The hub's report already includes them.
+//
+// The hub submits no figures and must be excluded. The network records only its reporter ID, so its
+// name is looked up in openings, the auditor's list of IDs and names.
 func AddMembersWithoutDays(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
-}, m *figures.Month, openings []NamedOpening, now time.Time) error {
-	if node.Profile().Role() != identity.RoleAuditor || m.Closed == 0 {
+}, report *figures.Month, openings []NamedOpening, now time.Time) error {
+	if node.Profile().Role() != identity.RoleAuditor || report.Closed == 0 {
 		return nil
 	}
 	network, err := node.Network(ctx)
 	if err != nil {
 		return err
 	}
-	hub := slices.IndexFunc(openings, func(o NamedOpening) bool { return o.Reporter.String() == network.Hub })
-	if hub < 0 {
+	hubIndex := slices.IndexFunc(openings, func(o NamedOpening) bool { return o.Reporter.String() == network.Hub })
+	if hubIndex < 0 {
 		return nil
 	}
 	var members []string
 	for _, n := range network.Nodes {
-		if n.Institution != openings[hub].Name && n.Institution != node.Profile().Institution {
+		if n.Institution != openings[hubIndex].Name && n.Institution != node.Profile().Institution {
 			members = append(members, n.Institution)
 		}
 	}
-	m.Expect(members, now)
+	report.Expect(members, now)
 	return nil
 }

@@ -9,10 +9,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A row of a file has to name a subject. If the file has columns for the payee, the row also has to
-// name the payee. If the payee is missing, the other subjects of the row can still stop the
-// payment, but the check must not allow the payment. Rows without subjects are accepted only if the
-// caller sets [Question].NoSubjects.
+// Every row must contain a subject, unless the caller sets [Question].NoSubjects. If the file has
+// payee columns, the row must also identify the payee. A row without a payee can still be stopped
+// because of its other subjects, but must never be allowed.
 
 var (
 	errNoSubject = bilingual.Errorf("请填写主体标识；如该交易确实不涉及任何主体，请使用 --no-subjects",
@@ -27,7 +26,7 @@ func (q *Question) hasPayee() bool {
 	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.role == risk.RolePayee.String() })
 }
 
-// isPaymentAllowed reports whether the payment can be made at once after this answer.
+// isPaymentAllowed reports whether the answer lets the payment proceed unconditionally.
 func isPaymentAllowed(answer *apiv1.CheckResponse) bool {
 	return answer.Error == "" && (answer.Advice == risk.Allow.String() || answer.Advice == risk.Observe.String())
 }

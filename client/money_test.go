@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// An amount in the wrong currency can be a hundred times too large, and still looks right.
+// An amount in the wrong currency can be off by a factor of a hundred and still look plausible.
 func TestOtherCurrencySignIsRefused(t *testing.T) {
 	for _, c := range []struct{ text, currency, wantError string }{
 		{"USD 500", "CNY", "the amount says USD"}, {"500 usd", "CNY", "the amount says usd"}, {"ＵＳＤ500", "CNY", "the amount says USD"}, {"USD 500 CNY", "CNY", "the amount says USD"},

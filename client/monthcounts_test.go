@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/figures"
 )
 
-// fakeRiskNode is a node with some listings, complaints and answers of March and of other months.
+// fakeRiskNode serves fixed listings, complaints and decisions in and around March 2026.
 type fakeRiskNode struct{ profile Profile }
 
 func noonOf(day int) int64 { return time.Date(2026, 3, day, 12, 0, 0, 0, time.Local).UnixMilli() }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeFigureNode is a node that has one closed day, and a ledger with some hashes of days.
+// fakeFigureNode serves one day of encrypted figures and a set of committed hashes.
 type fakeFigureNode struct {
 	profile *Profile
 	day     *apiv1.ClosedDay

@@ -9,22 +9,22 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// While two token keys are in use, a subject that is reported again gets a listing under the newer
-// key, and its listing under the older key remains. The same happens if the normal form of the
-// identifier has changed. Only the reporter knows that both listings are about one subject, because
-// their tokens have nothing in common. So an import ends the older listing if there is a newer one.
-// When an old key is closed, all listings that are still under it are lost.
+// Listings are stored under tokens, which are keyed hashes of identifiers. A subject's token
+// changes when the key is rotated or the identifier's normal form changes. Reporting it again then
+// creates a second listing, and only the reporter knows that the two are related. So an import
+// lifts the old listing once the new one exists. Listings still under an old key are lost when that
+// key is retired.
 
 // moves maps an older listing to the new token of its subject.
 type moves map[listingKey]risk.Token
 
-func (m moves) add(asked risk.Asked, others []risk.Asked, item *risk.Item) {
-	for _, other := range others {
-		m[listingKey{asked.Kind, other.Token, item.List, item.Code, item.Origin}] = asked.Token
+func (m moves) add(newest risk.Asked, oldTokens []risk.Asked, item *risk.Item) {
+	for _, old := range oldTokens {
+		m[listingKey{newest.Kind, old.Token, item.List, item.Code, item.Origin}] = newest.Token
 	}
 }
 
-// newest returns the key of the same listing with the newest token of its subject.
+// newest returns key with its token replaced by the subject's newest token.
 func (m moves) newest(key listingKey) listingKey {
 	if token, isMoved := m[key]; isMoved {
 		key.token = token
@@ -33,15 +33,14 @@ func (m moves) newest(key listingKey) listingKey {
 }
 
 // recordMove records the older tokens of a record's subject.
-func (run *importRun) recordMove(s token.Subject, asked risk.Asked, item *risk.Item) {
+func (run *importRun) recordMove(s token.Subject, newest risk.Asked, item *risk.Item) {
 	if run.moves != nil {
-		run.moves.add(asked, run.Keys.ring.Replaced(s), item)
+		run.moves.add(newest, run.Keys.ring.Replaced(s), item)
 	}
 }
 
-// liftMoved lifts an older listing if its subject also has a listing under the newest token key and normal form. If
-// the program stops before that, both listings remain. The next import that reports a new listing then lifts the
-// older listing.
+// liftMoved lifts old listings that have a replacement under the newest token. If the import stops
+// before this step, both listings remain until a later import that adds a listing.
 func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// After an import, the listings of all subjects in its file are under the newer of two token keys.
-// Only the other listings stay under the older key.
+// An import moves the subjects in its file to the newer hashing key. Other listings stay under the
+// old key.
 func TestImportMovesListingsToNewerKey(t *testing.T) {
 	network := newNetwork(t)
 	source := newSource(t, network, risk.KindDevice)
@@ -52,8 +52,8 @@ func (n *fakeNetwork) countListings(t *testing.T, epoch uint32) (count int) {
 	return count
 }
 
-// If a file names only one identifier of a case, the older case (the listings of one report) stays, because its other
-// identifiers would be lost.
+// A case (the listings of one record) moves only as a whole. Lifting it for one identifier would
+// lose the others.
 func TestWholeCaseMovesToNewerKey(t *testing.T) {
 	network := newNetwork(t)
 	source := newCaseSource(t, network)

@@ -75,8 +75,8 @@ func makeRows(count int, row func(int) string) (rows []string) {
 	return rows
 }
 
-// describeListings maps a description of each listing to its id. The description has no ids, because they depend on
-// the order of the commands.
+// describeListings returns sorted descriptions of all listings, and the ID for each. The
+// descriptions omit IDs, which depend on command order.
 func (n *fakeNetwork) describeListings(t *testing.T) (descriptions []string, ids map[string]risk.ListingID) {
 	t.Helper()
 	ids = map[string]risk.ListingID{}
@@ -102,7 +102,7 @@ func (n *fakeNetwork) describeListings(t *testing.T) (descriptions []string, ids
 	return descriptions, ids
 }
 
-// changeListing lifts or suspends a listing. The network may refuse that.
+// changeListing lifts or suspends a listing, ignoring refusals.
 func (n *fakeNetwork) changeListing(t *testing.T, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
 	t.Helper()
 	body := risk.NewBody(nil)
@@ -116,8 +116,8 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		row      func(int) string
-		replaced int     // records that leave the list each night, and new ones
-		limit    float64 // bytes for each record and night
+		replaced int     // records replaced each night
+		limit    float64 // maximum bytes per record and night
 	}{
 		{"unchanged", deviceRow, 0, 1},
 		{"cases of two identifiers", caseRow, 0, 2},
@@ -148,8 +148,8 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 	}
 }
 
-// drawRow returns a record about one of a few subjects, so that records repeat, contradict and overlap each other.
-func drawRow(random *rand.Rand) string {
+// randomRow draws from a small set of subjects, so that records repeat, conflict and overlap.
+func randomRow(random *rand.Rand) string {
 	device, email := fmt.Sprint("device-", random.IntN(1500)), fmt.Sprintf("person%d@fraud.example.com", random.IntN(600))
 	switch random.IntN(10) {
 	case 0, 1, 2, 3, 4:
@@ -175,14 +175,14 @@ func TestExtensionsGiveTheSameListingsAsReports(t *testing.T) {
 
 func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
 	extending, reporting := newNetwork(t), newNetwork(t)
-	rows := makeRows(700, func(int) string { return drawRow(random) })
-	if isLong { // longer than the comparisons in flight, so that commands are sent before the list ends
+	rows := makeRows(700, func(int) string { return randomRow(random) })
+	if isLong { // long enough that commands are sent before the file ends
 		rows = append(rows, makeRows(2200, func(i int) string { return deviceRow(2000 + i) })...)
 	}
 	for night := range 6 {
 		time.Sleep([]time.Duration{time.Hour, day, day, 3 * day}[random.IntN(4)])
 		for range 30 {
-			rows[random.IntN(len(rows))] = drawRow(random)
+			rows[random.IntN(len(rows))] = randomRow(random)
 		}
 		if night%2 == 0 {
 			random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
@@ -205,7 +205,7 @@ func compareRandomNights(t *testing.T, random *rand.Rand, isLong bool) {
 		}
 	}
 	if extending.leafBytes > reporting.leafBytes*9/10 {
-		t.Errorf("the ledgers have %d and %d bytes, so hardly a listing was extended", extending.leafBytes, reporting.leafBytes)
+		t.Errorf("the ledgers have %d and %d bytes, so too few listings were extended", extending.leafBytes, reporting.leafBytes)
 	}
 }
 
@@ -276,7 +276,7 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 	}
 }
 
-func TestUnchangedRecordsBehindManyNewOnesAreExtended(t *testing.T) {
+func TestUnchangedRecordsAfterManyNewRecordsAreExtended(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		const old, added = 16 * risk.MaxItems, 14 * risk.MaxItems
 		n, rows := newNetwork(t), makeRows(added+old, deviceRow)

@@ -13,15 +13,14 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// ring is a list of nodes, of which one is the current node. If it does not answer, the next node in the list becomes
-// the current node. The first node comes after the last node.
+// ring is a circular list of nodes for failover.
 type ring struct {
-	nodes       []string // addresses; the first node is called unless it is down
+	nodes       []string // addresses; the first is preferred
 	current     int
-	leftFirstAt time.Time // time at which another node replaced the first node
+	leftFirstAt time.Time // when we failed over from the first node
 }
 
-// useOnlyNode makes the client call only one node, until addNodes adds other nodes.
+// useOnlyNode restricts the client to one node, until addNodes adds more.
 func (c *Client) useOnlyNode(address string) {
 	c.own, c.all = ring{nodes: []string{address}}, ring{nodes: []string{address}}
 }
@@ -34,40 +33,41 @@ func (r *ring) add(addresses []string) {
 	}
 }
 
-// useNext changes to the next node, unless another call has already done so.
-func (r *ring) useNext(at int) {
-	if r.current != at {
+// useNext advances past the node at failedIndex, unless a concurrent call already has.
+func (r *ring) useNext(failedIndex int) {
+	if r.current != failedIndex {
 		return
 	}
-	if at == 0 {
+	if failedIndex == 0 {
 		r.leftFirstAt = time.Now()
 	}
-	r.current = (at + 1) % len(r.nodes)
+	r.current = (failedIndex + 1) % len(r.nodes)
 }
 
-// returnAfter is the time for which the first node of a ring is not called after it did not answer.
-// Tests change it.
+// returnAfter is how long to avoid the first node after it fails. Tests override it.
 var returnAfter = 20 * time.Second
 
-// returnToFirst changes back to the first node as soon as this node has a connection again.
-func (r *ring) returnToFirst(first *grpc.ClientConn) {
-	if r.current == 0 || first == nil || time.Since(r.leftFirstAt) < returnAfter {
+// returnToFirst switches back to the first node once returnAfter has passed and it is connected
+// again.
+func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
+	if r.current == 0 || firstConn == nil || time.Since(r.leftFirstAt) < returnAfter {
 		return
 	}
-	if first.GetState() == connectivity.Ready {
+	if firstConn.GetState() == connectivity.Ready {
 		r.current = 0
 		return
 	}
-	first.Connect()
+	firstConn.Connect()
 }
 
-// attemptConn is the connection for one attempt. It sends each call to a node that is allowed to answer the call.
+// attemptConn is the connection for one attempt. It routes each call to a node that is permitted to
+// serve it.
 type attemptConn struct {
 	client       *Client
-	mayUseOthers bool // other nodes than the first one may answer
+	mayUseOthers bool // failover is allowed
 
 	ring    *ring // ring of the last call
-	at      int   // index of the called node in the ring
+	index   int   // index in ring of the node that was called
 	address string
 }
 
@@ -91,54 +91,53 @@ func (a *attemptConn) NewStream(ctx context.Context, stream *grpc.StreamDesc, me
 func (a *attemptConn) connFor(method string) (*grpc.ClientConn, error) {
 	c := a.client
 	c.mu.Lock()
-	a.ring, a.at = &c.own, 0
+	a.ring, a.index = &c.own, 0
 	if identity.CanCallOtherInstitutions(c.caller.Role, method) {
 		a.ring = &c.all
 	}
 	if a.mayUseOthers {
 		a.ring.returnToFirst(c.conns[a.ring.nodes[0]])
-		a.at = a.ring.current
+		a.index = a.ring.current
 	}
-	a.address = a.ring.nodes[a.at]
+	a.address = a.ring.nodes[a.index]
 	c.mu.Unlock()
 	return c.Conn(a.address)
 }
 
-// attempt calls one node once. If the node does not answer, and other nodes are allowed to answer, the next attempt
-// calls another node.
+// attempt makes a single call. If the node is unreachable and mayUseOthers is set, the next attempt
+// uses another node.
 func (c *Client) attempt(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (address string, err error) {
-	attempted, err := c.try(ctx, mayUseOthers, call)
-	return attempted.address, err
+	conn, err := c.try(ctx, mayUseOthers, call)
+	return conn.address, err
 }
 
-// try is like attempt, but returns the connection, which has the called node.
+// try is like attempt, but returns the attemptConn.
 func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
-	attempted := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
-	err := call(ctx, attempted)
-	// ResourceExhausted means that the node runs, but has too much load. The next attempt then goes
-	// to the same node. Otherwise other institutions would see requests only because of the load.
-	if attempted.ring != nil && mayUseOthers && retryable(err) && status.Code(err) != codes.ResourceExhausted {
+	conn := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
+	err := call(ctx, conn)
+	// Do not fail over on ResourceExhausted. The node is up, and load alone is no reason to reveal
+	// our requests to other institutions.
+	if conn.ring != nil && mayUseOthers && retryable(err) && status.Code(err) != codes.ResourceExhausted {
 		c.mu.Lock()
-		attempted.ring.useNext(attempted.at)
+		conn.ring.useNext(conn.index)
 		c.mu.Unlock()
 	}
-	return attempted, err
+	return conn, err
 }
 
-// refusingNodes has the addresses of nodes to which no connection is possible because of a
-// certificate. Each request has its own list.
+// refusingNodes lists the nodes that one request could not reach because of a certificate error.
 type refusingNodes []string
 
-// addFailed adds the node of an attempt that has failed because of a certificate. It reports whether all nodes that
-// are allowed to answer have failed for this reason, because another attempt is then useless.
-func (r *refusingNodes) addFailed(attempted *attemptConn, err error) bool {
+// addFailed records the node if err is a certificate error. It reports whether every eligible node
+// has now failed that way, in which case retrying is pointless.
+func (r *refusingNodes) addFailed(conn *attemptConn, err error) bool {
 	if handshakeMessage(status.Convert(err).Message()) == "" {
 		return false
 	}
-	if !slices.Contains(*r, attempted.address) {
-		*r = append(*r, attempted.address)
+	if !slices.Contains(*r, conn.address) {
+		*r = append(*r, conn.address)
 	}
-	attempted.client.mu.Lock()
-	defer attempted.client.mu.Unlock()
-	return !attempted.mayUseOthers || len(*r) >= len(attempted.ring.nodes)
+	conn.client.mu.Lock()
+	defer conn.client.mu.Unlock()
+	return !conn.mayUseOthers || len(*r) >= len(conn.ring.nodes)
 }

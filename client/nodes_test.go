@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// answeringNode sends a request that every node may answer, and returns the address of the node
-// that has answered.
+// answeringNode sends a request that any node may serve, and returns the address of the node that
+// did.
 func answeringNode(t *testing.T, c *client.Client) string {
 	t.Helper()
 	var answeredBy peer.Peer
@@ -66,8 +66,7 @@ func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
 	await.Condition(t, "the own node is called first again", func() bool { return answeringNode(t, c) == ownNode.address })
 }
 
-// The institution's own node has a certificate that is not valid in the network, and nodes of other
-// institutions may not answer the request.
+// Our node's certificate is untrusted, and other institutions' nodes may not serve the request.
 func TestOwnRequestFailsIfNoNodeIsTrusted(t *testing.T) {
 	p, otherCA := newPKI(t), newPKI(t)
 	ownNode, hubNode := p.startNode(t, nil), p.startNode(t, nil)
@@ -88,6 +87,6 @@ func TestOwnRequestFailsIfNoNodeIsTrusted(t *testing.T) {
 		t.Errorf("exceptions from a node of another CA: %v", err)
 	}
 	if ctx.Err() != nil {
-		t.Error("the client repeats the call, although no node can ever answer")
+		t.Error("the client retried a permanent failure")
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Notice is a text for a person whose payment an institution has stopped. It has the measure, its reasons, the
-// responsible institution, and the way to object. It never names the reporter of a listing.
+// Notice informs a person that their payment was stopped. It states the measure, the reasons, the
+// responsible institution and how to object. It never reveals who reported a listing.
 type Notice struct {
 	Title    string          `json:"title"`
 	Sections []NoticeSection `json:"sections"`
@@ -29,8 +29,8 @@ type NoticeSection struct {
 // ErrNoNotice means that the law forbids a notice to the subject.
 var ErrNoNotice = errors.New("decision: its only reasons are about money laundering, and the law forbids telling the subject of such a report")
 
-// OpenListings returns the listings that were reasons for an answer, except listings that the subject is not allowed
-// to know. It returns [ErrNoNotice] if all of them are secret by law.
+// OpenListings returns the listings behind a decision that may be disclosed to the subject. It
+// returns [ErrNoNotice] if all of them are secret by law.
 func OpenListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	if ids, err = ListingsBehind(d); err != nil {
 		return nil, err
@@ -46,8 +46,8 @@ func OpenListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	return ids, nil
 }
 
-// NoticeOf writes the notice about an answer, in Chinese or English. The parameter receipts has the
-// receipts of complaints about the answer, if there are any.
+// NoticeOf builds the notice for a decision, in Chinese or English. receipts are the receipts of
+// any complaints already filed.
 func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese bool) (*Notice, error) {
 	answer := d.Answer
 	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe {
@@ -100,7 +100,7 @@ func (n *Notice) add(heading string, lines ...string) {
 	n.Sections = append(n.Sections, NoticeSection{heading, lines})
 }
 
-// String returns the notice as text, for a printer or a letter.
+// String formats the notice as plain text.
 func (n *Notice) String() string {
 	var text strings.Builder
 	text.WriteString(n.Title + "\n")
@@ -128,40 +128,40 @@ var measures = map[string]string{"step_up": "you were asked to prove your identi
 	"hold_funds": "its money was held", "deny": "it was refused"}
 
 func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
-	at := time.UnixMilli(d.AtMs).Format("2006-01-02 15:04 -07:00")
-	amount, name := "", d.Payment.GetTransactionId()
+	timestamp := time.UnixMilli(d.AtMs).Format("2006-01-02 15:04 -07:00")
+	amount, transactionID := "", d.Payment.GetTransactionId()
 	if d.Payment.GetAmount() != 0 {
 		amount = AmountText(d.Payment.Amount, d.Payment.Currency)
 	}
 	if w.chinese {
-		text := at + " 的交易"
+		text := timestamp + " 的交易"
 		if amount != "" {
 			text += "，金额 " + amount
 		}
-		if name != "" {
-			text += "，交易号 " + name
+		if transactionID != "" {
+			text += "，交易号 " + transactionID
 		}
 		return text + "：" + cmp.Or(measuresInChinese[d.Answer.Advice], d.Answer.Advice) + "。"
 	}
-	text := "The payment of " + at
+	text := "The payment of " + timestamp
 	if amount != "" {
 		text += " over " + amount
 	}
-	if name != "" {
-		text += " (" + name + ")"
+	if transactionID != "" {
+		text += " (" + transactionID + ")"
 	}
 	return text + ": " + cmp.Or(measures[d.Answer.Advice], d.Answer.Advice) + "."
 }
 
-// describeReasons writes a line for each reason, and each line only once. A rule has its own text,
-// and a listing is described by its risk type.
-func (w noticeWriter) describeReasons(list []apiv1.AnswerReason) (lines []string) {
-	for _, r := range list {
+// describeReasons returns one line per distinct reason. A rule is described by its own text, and a
+// listing by its risk type.
+func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []string) {
+	for _, r := range reasons {
 		line := w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
 		if r.Listing != "" {
-			name, known := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
+			name, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
 			line = w.choose("Risk information is on record", "存在风险信息记录")
-			if known {
+			if ok {
 				line += w.choose(": "+name.English, "："+name.Chinese)
 			}
 			line += w.choose(" (record "+r.Listing+").", "（记录编号 "+r.Listing+"）。")
@@ -174,8 +174,8 @@ func (w noticeWriter) describeReasons(list []apiv1.AnswerReason) (lines []string
 }
 
 // describeObjection describes how to object, with which documents and by when.
-func (w noticeWriter) describeObjection(list []apiv1.AnswerReason) (lines []string) {
-	for _, r := range list {
+func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []string) {
+	for _, r := range reasons {
 		if r.Exit == nil {
 			continue
 		}

@@ -16,15 +16,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NamedOpening proves which institution has a reporting id. The ledger has only a commitment, which
-// is a hash of the institution's name and a salt. The opening has the name and the salt.
+// NamedOpening reveals which institution is behind a reporter ID. The ledger stores only a
+// commitment: a salted hash of the institution's name. The opening is the name and the salt.
 type NamedOpening struct {
 	Opening
 	Name string
 }
 
-// LoadOpenings reads the file in which the hub has the institutions that it has admitted. The file
-// has a line REPORTER SALT NAME for each institution. If there is no file, the list is empty.
+// LoadOpenings reads the hub's file of admitted institutions, with one line "REPORTER SALT NAME"
+// for each. A missing file yields an empty list.
 func LoadOpenings(path string) (list []NamedOpening, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,8 +48,8 @@ func LoadOpenings(path string) (list []NamedOpening, err error) {
 	return list, lines.Err()
 }
 
-// OpeningsIn splits the comment of a draft into its openings and the other lines. Only the
-// commitment in the ledger proves an opening; see [NamedOpening.Opens].
+// OpeningsIn splits a draft's comment into openings and remaining text. The openings are
+// unverified; see [NamedOpening.Opens].
 func OpeningsIn(comment string) (list []NamedOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {
@@ -77,25 +77,23 @@ func readOpening(line string) (opening NamedOpening, ok bool) {
 	return opening, true
 }
 
-// Opens reports whether the opening fits the commitment to the institution's name in the ledger.
-func (o *NamedOpening) Opens(i *apiv1.Institution) bool {
+// Opens reports whether the opening matches the institution's commitment.
+func (o *NamedOpening) Opens(institution *apiv1.Institution) bool {
 	want := risk.CommitInstitution(o.Salt, o.Reporter, o.Name)
-	return i.Reporter == o.Reporter.String() && bytes.Equal(i.Commitment, want[:])
+	return institution.Reporter == o.Reporter.String() && bytes.Equal(institution.Commitment, want[:])
 }
 
-// NameOf returns the name of an institution. It is empty if no opening fits the commitment in the
-// ledger.
-func NameOf(openings []NamedOpening, i *apiv1.Institution) string {
+// NameOf returns the name of an institution, or "" if no opening matches.
+func NameOf(openings []NamedOpening, institution *apiv1.Institution) string {
 	for _, o := range openings {
-		if o.Opens(i) {
+		if o.Opens(institution) {
 			return o.Name
 		}
 	}
 	return ""
 }
 
-// AddOpening adds a line to the file that [LoadOpenings] reads, unless the file already has this
-// line.
+// AddOpening appends an opening to the file, unless it is already there.
 func AddOpening(path string, opening NamedOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {

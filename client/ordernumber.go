@@ -13,9 +13,8 @@ import (
 
 var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 
-// orderNumber reads the number of a payment in the forms in which spreadsheets save it, so that a
-// payment has the same number in all files. It refuses a number that a spreadsheet has rounded,
-// because many payments have the same rounded number.
+// orderNumber normalises a payment number, so that it matches across files. It rejects a number
+// that a spreadsheet has rounded, because many payments would share it.
 func orderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)
 	if isRounded(number) {
@@ -24,18 +23,19 @@ func orderNumber(text string) (string, error) {
 	return number, nil
 }
 
-// longNumber is the length from which on a number counts as rounded if all digits after the 15th are zeros.
-const longNumber = 20
+// minRoundedLength is the shortest number that counts as rounded when all digits after the 15th are
+// zero.
+const minRoundedLength = 20
 
 // isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
 // 4200000000000000000000000000.
 func isRounded(number string) bool {
-	return roundedNumber.MatchString(number) || len(number) >= longNumber && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
+	return roundedNumber.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
-// PersonalOrder refuses an order number that is a person's identity number, phone or e-mail
-// address, because the order number goes to another institution. Nodes refuse it, too. Card and
-// account numbers are accepted, because many order numbers look like them.
+// PersonalOrder returns an error if an order number is an identity number, phone number or e-mail
+// address. Order numbers are sent to other institutions, and nodes apply the same rule. Card and
+// account numbers pass, because many order numbers look like them.
 func PersonalOrder(order string) error {
 	found := mask.Find(order)
 	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
@@ -45,8 +45,8 @@ func PersonalOrder(order string) error {
 	return nil
 }
 
-// KeptWords masks the personal numbers in the words and the reference of a request. Nodes do the
-// same before they save a request.
+// KeptWords returns a request's text and reference as a node would store them, with personal
+// numbers masked.
 func KeptWords(words, reference string) (string, string) {
 	return mask.Text(strings.TrimSpace(words)), mask.Whole(strings.TrimSpace(reference))
 }

@@ -43,7 +43,7 @@ func TestOutcomeNumberIsNormalised(t *testing.T) {
 	}
 }
 
-func TestPersonalNumberIsNoOrderNumber(t *testing.T) {
+func TestPersonalNumberIsNotAnOrderNumber(t *testing.T) {
 	for order, isPersonal := range map[string]bool{"13800138000": true, "li@example.com": true, "4200002817202612231234567890": false, "T-13800138000": false, "6222021234567890128": false} {
 		if err := PersonalOrder(order); (err != nil) != isPersonal {
 			t.Errorf("%s: %v", order, err)
@@ -51,8 +51,8 @@ func TestPersonalNumberIsNoOrderNumber(t *testing.T) {
 	}
 }
 
-// A payment was checked with a number from a spreadsheet. A report of its outcome, with a number from a spreadsheet,
-// finds this payment.
+// Checks and outcomes must normalise a number identically, or the outcome would not find its
+// payment.
 func TestOutcomeAndCheckHaveSameNumber(t *testing.T) {
 	for _, text := range []string{"'4200002817202612", `="4200002817202612"`, "4200002817202612.0", "４２００００２８１７２０２６１２", " T-1 "} {
 		var q Question

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// FuzzOutbox checks that the commands in a file stay the same if they are written again.
+// FuzzOutbox checks that a parsed outbox file survives a round trip.
 func FuzzOutbox(f *testing.F) {
 	id := strings.Repeat("ab", 32)
 	f.Add([]byte(`{"command":"` + id + `"}` + "\n" + `{"command":"` + id + `","promise":"a\nb","leaf":7,"result":"applied"}` + "\n"))

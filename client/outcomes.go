@@ -18,55 +18,53 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// maxOutcomes is the largest number of outcomes that a node accepts in one request. An outcome says how a payment
-// ended.
+// maxOutcomes is the most outcomes that a node accepts in one request.
 const maxOutcomes = 1_000
 
-// ReportOutcomes reports the outcomes of payments to the institution's nodes. It returns one result
-// for each outcome, in the same order. An outcome that is reported again changes nothing. Personal
-// numbers in the notes are masked, and identifiers are sent as tokens. If there is an error, the
-// results are for the outcomes that were sent before it.
+// ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
+// idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes. On
+// error, the results cover the outcomes sent so far.
 func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOutcome) (results []*apiv1.PaymentOutcomeResult, err error) {
-	for part := range slices.Chunk(outcomes, maxOutcomes) {
-		in := &apiv1.ReportOutcomesRequest{}
-		unread := make([]string, len(part))
-		for i, o := range part {
+	for batch := range slices.Chunk(outcomes, maxOutcomes) {
+		request := &apiv1.ReportOutcomesRequest{}
+		dropReasons := make([]string, len(batch))
+		for i, o := range batch {
 			if masked := mask.Text(o.Note); masked != o.Note || len(o.Subjects) > 0 {
 				o = proto.CloneOf(o)
 				o.Note = masked
-				if unread[i], err = c.replaceIdentifiers(ctx, o); err != nil {
+				if dropReasons[i], err = c.replaceIdentifiers(ctx, o); err != nil {
 					return results, err
 				}
 			}
-			in.Outcomes = append(in.Outcomes, o)
+			request.Outcomes = append(request.Outcomes, o)
 		}
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ReportOutcomesResponse, error) {
-			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, in)
+		response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ReportOutcomesResponse, error) {
+			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, request)
 		})
-		if err == nil && len(out.Results) != len(part) {
+		if err == nil && len(response.Results) != len(batch) {
 			err = bilingual.Errorf("节点只处理了 %[2]d 条中的 %[1]d 条，请核对客户端与节点的版本是否一致",
-				"outcomes: the node has answered %d of %d; use the same version for client and node", len(out.Results), len(part))
+				"outcomes: the node has answered %d of %d; use the same version for client and node", len(response.Results), len(batch))
 		}
 		if err != nil {
 			return results, explainDecisions(err)
 		}
-		for i, r := range out.Results {
-			if r.Error != "" && unread[i] != "" {
-				r.Error += " (" + unread[i] + ")"
+		for i, r := range response.Results {
+			if r.Error != "" && dropReasons[i] != "" {
+				r.Error += " (" + dropReasons[i] + ")"
 			}
 		}
-		results = append(results, out.Results...)
+		results = append(results, response.Results...)
 	}
 	return results, nil
 }
 
-// OutcomesForPayment returns the outcomes to report for the payment of d, which is a recorded answer. The parameter
-// answers has all decisions with the payment number of d. If several payments have this number, or d has no number,
-// the outcomes name the decisions of this payment by their ids.
-func OutcomesForPayment(d *apiv1.Decision, answers []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (list []*apiv1.PaymentOutcome) {
+// OutcomesForPayment returns the outcomes to report for the payment of decision d. sameNumber must
+// hold all decisions with d's transaction number. If that number is missing or shared by several
+// payments, the outcomes refer to decision IDs instead.
+func OutcomesForPayment(d *apiv1.Decision, sameNumber []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (list []*apiv1.PaymentOutcome) {
 	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
 	if number != "" && !token.IsMissingNumber(number) {
-		if decisions = d.SamePayment(answers); len(decisions) == len(answers) {
+		if decisions = d.SamePayment(sameNumber); len(decisions) == len(sameNumber) {
 			outcome.TransactionId = number
 			return []*apiv1.PaymentOutcome{outcome}
 		}
@@ -77,15 +75,15 @@ func OutcomesForPayment(d *apiv1.Decision, answers []*apiv1.Decision, outcome *a
 	return list
 }
 
-// replaceIdentifiers replaces the identifiers of an outcome by tokens. It leaves out an identifier
-// that cannot be read, because most payments are found by their numbers alone. The result unread
-// then has the reason.
-func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (unread string, err error) {
+// replaceIdentifiers replaces the identifiers of an outcome with their hashes. It drops invalid
+// identifiers, since the transaction number is usually enough, and returns the reason in
+// dropReason.
+func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (dropReason string, err error) {
 	var subjects []*apiv1.Subject
 	for _, s := range o.Subjects {
 		if s.Value == "" {
 			if s.Unread != "" {
-				unread = s.Kind + ": " + s.Unread
+				dropReason = s.Kind + ": " + s.Unread
 			} else {
 				subjects = append(subjects, s)
 			}
@@ -98,11 +96,11 @@ func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome
 		subjects = append(subjects, tokens)
 	}
 	o.Subjects = subjects
-	return unread, nil
+	return dropReason, nil
 }
 
-// OutcomeFields returns the fields of an outcome to which a column can be mapped. The date, the
-// payer and the payee distinguish payments with the same number.
+// OutcomeFields returns the fields that a column can be mapped to. The date, payer and payee
+// disambiguate payments with the same number.
 func OutcomeFields() []string {
 	fields := []string{"transaction_id", "decision_id", "result", "time", "note", "transaction_date"}
 	return append(fields, slices.Sorted(maps.Keys(subjectFields))...)
@@ -120,7 +118,7 @@ func OutcomeRows(o RowOptions) RowOptions {
 	return o
 }
 
-// SetOutcome reads a field of an outcome by its name. An empty text changes nothing.
+// SetOutcome parses text into the named field of an outcome. An empty text is ignored.
 func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	if text == "" {
 		return nil
@@ -158,9 +156,8 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	return nil
 }
 
-// parsePaymentTime reads the time of a payment as a range. A time of day becomes a range that
-// begins a minute earlier and ends a minute later, because two systems do not record the same
-// second.
+// parsePaymentTime parses a payment time as a range. An exact time is widened by a minute each way,
+// because clocks differ between systems.
 func parsePaymentTime(text string) (from, to int64, err error) {
 	s, err := parseSpan(text, time.Local)
 	if err != nil || s.day {
@@ -170,7 +167,7 @@ func parsePaymentTime(text string) (from, to int64, err error) {
 	return s.first - tolerance, s.last + tolerance, nil
 }
 
-// PaymentResults are the results of an authorization (approved, declined) and the later findings.
+// PaymentResults lists the valid results: the two authorization results, then the later findings.
 var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
 
 func parseResult(text string) (string, error) {

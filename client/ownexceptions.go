@@ -19,18 +19,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ownExceptions is a copy of the exceptions of the asking institution. An exception is the institution's own advice
-// about an identifier. The copy needs 20 bytes for each token. It never changes, so goroutines read it without a
-// lock. A newer copy replaces the old copy, and shares the groups that have not changed.
+// ownExceptions is a snapshot of our institution's exceptions, which override the advice for
+// individual identifiers. It uses 20 bytes per token (the keyed hash of an identifier). A snapshot
+// is immutable and needs no lock. Successive snapshots share their unchanged groups.
 type ownExceptions struct {
-	checksums []uint64 // checksums of the groups from the node, or nil
+	checksums []uint64 // one per group, from the node; may be nil
 	groups    [1 << groupBits]ownGroup
 }
 
 // groupBits is the number of leading bits of a token that select its group; see ExceptionsRequest.
 const groupBits = 10
 
-// ownGroup has the exceptions for all tokens that begin with the same bits.
+// ownGroup holds the exceptions whose tokens share the same leading bits.
 type ownGroup struct {
 	exceptions []*ownException
 	tokens     []ownToken // sorted by token
@@ -48,9 +48,9 @@ type ownException struct {
 	advice    risk.Advice
 	expiresMs int64
 	comment   string
-	reporter  string // reporter of the listing with which it was set, or empty
+	reporter  string // set if the exception is tied to a listing
 	changedMs int64
-	leaf      uint64 // ledger leaf of that listing; zero if unknown
+	leaf      uint64 // ledger index of that listing; zero if unknown
 }
 
 func (x *ownExceptions) group(token []byte) *ownGroup {
@@ -58,21 +58,20 @@ func (x *ownExceptions) group(token []byte) *ownGroup {
 }
 
 // find returns the exception in force for a token, or nil.
-func (x *ownExceptions) find(asked *risk.Asked, now int64) *ownException {
-	g := x.group(asked.Token[:])
-	at, found := slices.BinarySearchFunc(g.tokens, asked.Token, func(r ownToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
+func (x *ownExceptions) find(lookup *risk.Asked, now int64) *ownException {
+	g := x.group(lookup.Token[:])
+	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r ownToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
 	if !found {
 		return nil
 	}
-	// Two kinds of identifiers never have the same token.
-	if e := g.exceptions[g.tokens[at].exception]; e.kind == asked.Kind && now < e.expiresMs {
+	// Tokens are unique across kinds, so one match is enough.
+	if e := g.exceptions[g.tokens[index].exception]; e.kind == lookup.Kind && now < e.expiresMs {
 		return e
 	}
 	return nil
 }
 
-// add adds the tokens of an exception. The caller then calls sortTokens, before other goroutines
-// read the copy.
+// add adds an exception's tokens. Call sortTokens before publishing the snapshot.
 func (x *ownExceptions) add(e *ownException, tokens []byte) {
 	for ; len(tokens) >= len(risk.Token{}); tokens = tokens[len(risk.Token{}):] {
 		g := x.group(tokens)
@@ -90,24 +89,22 @@ func (x *ownExceptions) sortTokens() {
 	}
 }
 
-// exceptionCopier keeps a copy of the own exceptions up to date.
+// exceptionCopier keeps a snapshot up to date.
 type exceptionCopier struct {
 	target *atomic.Pointer[ownExceptions]
-	nodes  []*Client // own nodes; the node that answered last comes first
+	nodes  []*Client // our nodes, most recently successful first
 }
 
 const (
-	// copyEvery is the shortest pause between two copies. The nodes of an institution use the same
-	// pause when they copy the exceptions from each other.
+	// copyEvery is the minimum interval between refreshes. Nodes use the same interval among
+	// themselves.
 	copyEvery = time.Second
-	// copyPauseFactor sets the pause after a copy, as a multiple of the time that the copy took.
-	// Without it, the client would fetch all exceptions again every second while a long import
-	// changes them.
+	// copyPauseFactor makes the pause after a refresh this many times as long as the refresh took.
+	// Otherwise a long import would trigger a full download every second.
 	copyPauseFactor = 10
 )
 
-// ownNodes returns a client for each node that belongs to the asking institution according to the
-// records of the network. These nodes have its exceptions.
+// ownNodes returns a client for each of our institution's nodes.
 func (c *Client) ownNodes(network *apiv1.NetworkResponse) (nodes []*Client) {
 	institution := c.institution()
 	for _, n := range network.Nodes {
@@ -125,23 +122,23 @@ func (c *Client) ownNodes(network *apiv1.NetworkResponse) (nodes []*Client) {
 	return nodes
 }
 
-// institution returns the name of the asking institution from its certificate. A certificate from
-// the institution's own CA does not contain the name, so the name then comes from the profile.
+// institution returns our institution's name from the certificate. It falls back to the profile,
+// because certificates from a private CA lack the name.
 func (c *Client) institution() string {
 	return cmp.Or(c.caller.Institution, c.profile.Institution)
 }
 
-// copyOwnExceptions starts to copy the own exceptions if nodes of other institutions are allowed to answer. It
-// returns after the first attempt. An institution without a node has no exceptions.
+// copyOwnExceptions starts refreshing our exceptions if other institutions' nodes may answer. It
+// returns after the first attempt. An institution without nodes has no exceptions.
 func (a *Asker) copyOwnExceptions(nodes []*Client) {
 	switch {
 	case !a.hasOtherInstitutions:
 	case len(nodes) == 0:
 		a.exceptions.Store(&ownExceptions{})
 	default:
-		f := &exceptionCopier{target: &a.exceptions, nodes: nodes}
-		f.update(a.ctx)
-		a.group.Go(func() { f.run(a.ctx) })
+		copier := &exceptionCopier{target: &a.exceptions, nodes: nodes}
+		copier.update(a.ctx)
+		a.group.Go(func() { copier.run(a.ctx) })
 	}
 }
 
@@ -152,9 +149,9 @@ func (f *exceptionCopier) run(ctx context.Context) {
 		}
 	}()
 	for wait := copyEvery; pause(ctx, wait); {
-		began := time.Now()
+		start := time.Now()
 		f.update(ctx)
-		wait = max(copyEvery, copyPauseFactor*time.Since(began))
+		wait = max(copyEvery, copyPauseFactor*time.Since(start))
 	}
 }
 
@@ -178,40 +175,40 @@ func (c *Client) copyExceptions(ctx context.Context, old *ownExceptions) (*ownEx
 	if err != nil {
 		return nil, err
 	}
-	in := &apiv1.ExceptionsRequest{}
+	request := &apiv1.ExceptionsRequest{}
 	if old != nil {
-		in.Sums = old.checksums
+		request.Sums = old.checksums
 	}
-	stream, err := apiv1.NewOverridesClient(conn).CopyOverrides(ctx, in)
-	var copied *ownExceptions
+	stream, err := apiv1.NewOverridesClient(conn).CopyOverrides(ctx, request)
+	var snapshot *ownExceptions
 	for err == nil {
 		var part *apiv1.ExceptionsPart
 		if part, err = stream.Recv(); err != nil || len(part.Groups)+len(part.Sums) == 0 {
 			continue
 		}
-		if copied == nil {
-			copied = &ownExceptions{}
+		if snapshot == nil {
+			snapshot = &ownExceptions{}
 		}
-		copied.checksums = part.Sums // only the last part of the answer has checksums
-		err = copied.addPart(part)
+		snapshot.checksums = part.Sums // only the last part carries checksums
+		err = snapshot.addPart(part)
 	}
 	switch code := status.Code(err); {
 	case code == codes.Unimplemented || code == codes.PermissionDenied:
 		return c.listExceptions(ctx, conn)
 	case !errors.Is(err, io.EOF):
 		return nil, err
-	case copied == nil && old != nil:
+	case snapshot == nil && old != nil:
 		return old, nil
-	case copied == nil || len(copied.checksums) != len(copied.groups):
+	case snapshot == nil || len(snapshot.checksums) != len(snapshot.groups):
 		return nil, fmt.Errorf("exceptions of %s: they came without checksums; use the same version for client and node", c.Endpoint())
 	}
-	copied.sortTokens()
-	for i := range copied.checksums {
-		if old != nil && len(old.checksums) > 0 && old.checksums[i] == copied.checksums[i] {
-			copied.groups[i] = old.groups[i]
+	snapshot.sortTokens()
+	for i := range snapshot.checksums {
+		if old != nil && len(old.checksums) > 0 && old.checksums[i] == snapshot.checksums[i] {
+			snapshot.groups[i] = old.groups[i]
 		}
 	}
-	return copied, nil
+	return snapshot, nil
 }
 
 func (x *ownExceptions) addPart(part *apiv1.ExceptionsPart) error {
@@ -232,8 +229,8 @@ func (e *ownException) parse(kind, advice string) (err error) {
 	return err
 }
 
-// listExceptions reads the exceptions from a node of the first release, which returns all of them
-// in one message. Such nodes have few exceptions.
+// listExceptions is the fallback for first-release nodes, which return their few exceptions in one
+// message.
 func (c *Client) listExceptions(ctx context.Context, conn grpc.ClientConnInterface) (*ownExceptions, error) {
 	list, err := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// runWithForeignNode runs a test with two nodes. The client's own node answers no check, and the
-// other node belongs to another institution.
+// runWithForeignNode runs a test with two nodes: ours, which fails every check, and another
+// institution's.
 func runWithForeignNode(t *testing.T, test func(*testing.T, *fakeNodes)) {
 	t.Helper()
 	runWithNodes(t, 0, func(t *testing.T, fake *fakeNodes) {
@@ -28,23 +28,22 @@ func runWithForeignNode(t *testing.T, test func(*testing.T, *fakeNodes)) {
 	})
 }
 
-// adviceOfRule returns the advice of the reason that comes from a rule. It is empty if there is no
-// such reason.
+// adviceOfRule returns the advice of the reason with this rule, or "".
 func adviceOfRule(a *apiv1.CheckResponse, rule string) string {
-	at := slices.IndexFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Rule == rule })
-	if at < 0 {
+	index := slices.IndexFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Rule == rule })
+	if index < 0 {
 		return ""
 	}
-	return a.Reasons[at].Advice
+	return a.Reasons[index].Advice
 }
 
-// An exception is an institution's own advice about an identifier. While the client does not know the exceptions of
-// its institution, it does not return the advice allow of another institution's node, but a stricter advice.
+// Until the client has loaded our exceptions (private advice overrides), it must not pass on an
+// "allow" from another institution's node.
 func TestForeignAllowIsRaisedWhileExceptionsAreUnknown(t *testing.T) {
 	exception := &apiv1.Reason{Rule: risk.ReasonOverride, Advice: "allow"}
 	for name, c := range map[string]struct {
 		adviceForErrors risk.Advice
-		ownExceptions   []*apiv1.Override // exceptions that the own node has
+		ownExceptions   []*apiv1.Override // exceptions on our node
 		changeAnswer    func(*apiv1.CheckResponse)
 		want            string
 	}{
@@ -120,7 +119,7 @@ func TestOnlyChangedExceptionsAreFetched(t *testing.T) {
 		fake.nodes[0].mu.Lock()
 		defer fake.nodes[0].mu.Unlock()
 		if changes != 3 || requests < 50 {
-			t.Errorf("of %d answers %d had exceptions, and 3 changes were made", requests, changes)
+			t.Errorf("got %d requests and %d downloads, want at least 50 and exactly 3", requests, changes)
 		}
 	})
 }

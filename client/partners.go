@@ -13,18 +13,18 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// partnerCall calls a method about holds (requests not to pay out the money of an order yet) or order warnings. If
-// the node is too old to have the method, the error asks for an update.
+// partnerCall runs an RPC about holds or order warnings, and rewords the error from a node too old
+// to support them. A hold asks another institution to delay paying out an order.
 func partnerCall[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
-	out, err := query(ctx, c, call)
+	response, err := query(ctx, c, call)
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
 		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node knows no holds and warnings; update it")
 	}
-	return out, err
+	return response, err
 }
 
-// OrderNumber reads an order number that was pasted from a spreadsheet or a chat. It returns the normal form, so that
-// both institutions find the same order.
+// OrderNumber normalises an order number pasted from a spreadsheet or chat, so that both
+// institutions refer to the same order.
 func OrderNumber(text string) (string, error) {
 	number, err := orderNumber(text)
 	switch trimmed := strings.TrimSpace(text); {
@@ -38,161 +38,159 @@ func OrderNumber(text string) (string, error) {
 	return number, nil
 }
 
-// AskHold asks another institution to hold the money of an order. If it is called again for the same order, it
-// returns the same hold.
-func (c *Client) AskHold(ctx context.Context, in *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
-	number, err := OrderNumber(in.Order)
+// AskHold asks another institution to hold the money of an order. Repeating the request returns the
+// same hold.
+func (c *Client) AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
+	number, err := OrderNumber(request.Order)
 	if err != nil {
 		return nil, err
 	}
-	in = proto.CloneOf(in)
-	in.Order = number
+	request = proto.CloneOf(request)
+	request.Order = number
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
-		return apiv1.NewHoldsClient(conn).AskHold(ctx, in)
+		return apiv1.NewHoldsClient(conn).AskHold(ctx, request)
 	})
 }
 
-// ChangeHold withdraws or prolongs a hold that the institution has asked for.
-func (c *Client) ChangeHold(ctx context.Context, in *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
+// ChangeHold withdraws or extends a hold that we requested.
+func (c *Client) ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
-		return apiv1.NewHoldsClient(conn).ChangeHold(ctx, in)
+		return apiv1.NewHoldsClient(conn).ChangeHold(ctx, request)
 	})
 }
 
-// AnswerHold answers a hold that a partner has asked for.
-func (c *Client) AnswerHold(ctx context.Context, in *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
+// AnswerHold responds to a hold that a partner requested.
+func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
-		return apiv1.NewHoldsClient(conn).AnswerHold(ctx, in)
+		return apiv1.NewHoldsClient(conn).AnswerHold(ctx, request)
 	})
 }
 
-// Holds calls each for every hold that matches the filter and has changed after the filter's cursor. It passes
-// each hold only once, even if another node has to send the rest of the list.
-func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, each func(*apiv1.Hold) error) error {
-	in, isSeen := proto.CloneOf(filter), map[string]bool{}
+// Holds calls visit for each matching hold that changed after the filter's cursor. No hold is
+// visited twice, even after a failover.
+func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
+	request, isSeen := proto.CloneOf(filter), map[string]bool{}
 	for {
-		out, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
-			return apiv1.NewHoldsClient(conn).ListHolds(ctx, in)
+		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
+			return apiv1.NewHoldsClient(conn).ListHolds(ctx, request)
 		})
 		if err != nil {
 			return err
 		}
-		for _, h := range out.Holds {
-			if in.After = h.Cursor; isSeen[h.Id] {
+		for _, h := range response.Holds {
+			if request.After = h.Cursor; isSeen[h.Id] {
 				continue
 			}
 			isSeen[h.Id] = true
-			if err := each(h); err != nil {
+			if err := visit(h); err != nil {
 				return err
 			}
 		}
-		if !out.More {
+		if !response.More {
 			return nil
 		}
 	}
 }
 
-// FollowHolds reads the holds of the asked node in the same way as [Client.Holds]. Then it waits
-// for changes until the context ends, also while the node cannot be reached.
-func (c *Client) FollowHolds(ctx context.Context, filter *apiv1.ListHoldsRequest, each func(*apiv1.Hold) error) error {
+// FollowHolds is like [Client.Holds], but then waits for changes until ctx is done. It reconnects
+// if the node becomes unreachable.
+func (c *Client) FollowHolds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
 	holds := cursorReader[apiv1.Hold]{cursor: (*apiv1.Hold).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Hold], error) {
-		in := proto.CloneOf(filter)
-		in.After = after
-		return apiv1.NewHoldsClient(conn).WatchHolds(ctx, in)
+		request := proto.CloneOf(filter)
+		request.After = after
+		return apiv1.NewHoldsClient(conn).WatchHolds(ctx, request)
 	}}
-	return holds.read(ctx, c, filter.After, true, each)
+	return holds.read(ctx, c, filter.After, true, visit)
 }
 
 // HoldNotice returns the text of the notice to the merchant about a hold.
-func (c *Client) HoldNotice(ctx context.Context, in *apiv1.GetHoldNoticeRequest) (string, error) {
-	out, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
-		return apiv1.NewHoldsClient(conn).GetHoldNotice(ctx, in)
+func (c *Client) HoldNotice(ctx context.Context, request *apiv1.GetHoldNoticeRequest) (string, error) {
+	response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.HoldNotice, error) {
+		return apiv1.NewHoldsClient(conn).GetHoldNotice(ctx, request)
 	})
-	return out.GetText(), err
+	return response.GetText(), err
 }
 
 // SendWarning warns another institution of suspicious orders.
-func (c *Client) SendWarning(ctx context.Context, in *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error) {
-	in = proto.CloneOf(in)
-	for i, order := range in.Orders {
+func (c *Client) SendWarning(ctx context.Context, request *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error) {
+	request = proto.CloneOf(request)
+	for i, order := range request.Orders {
 		number, err := OrderNumber(order)
 		if err != nil {
 			return nil, err
 		}
-		in.Orders[i] = number
+		request.Orders[i] = number
 	}
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
-		return apiv1.NewWarningsClient(conn).SendWarning(ctx, in)
+		return apiv1.NewWarningsClient(conn).SendWarning(ctx, request)
 	})
 }
 
 // AnswerWarning answers a warning of another institution.
-func (c *Client) AnswerWarning(ctx context.Context, in *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
+func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OrderWarning, error) {
-		return apiv1.NewWarningsClient(conn).AnswerWarning(ctx, in)
+		return apiv1.NewWarningsClient(conn).AnswerWarning(ctx, request)
 	})
 }
 
-// Warnings calls each for every warning that matches the filter and has changed after the filter's
-// cursor. It passes each warning only once.
-func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, each func(*apiv1.OrderWarning) error) error {
-	in, isSeen := proto.CloneOf(filter), map[string]bool{}
+// Warnings calls visit once for each matching warning that changed after the filter's cursor.
+func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error) error {
+	request, isSeen := proto.CloneOf(filter), map[string]bool{}
 	for {
-		out, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
-			return apiv1.NewWarningsClient(conn).ListWarnings(ctx, in)
+		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
+			return apiv1.NewWarningsClient(conn).ListWarnings(ctx, request)
 		})
 		if err != nil {
 			return err
 		}
-		for _, w := range out.Warnings {
-			if in.After = w.Cursor; isSeen[w.Id] {
+		for _, w := range response.Warnings {
+			if request.After = w.Cursor; isSeen[w.Id] {
 				continue
 			}
 			isSeen[w.Id] = true
-			if err := each(w); err != nil {
+			if err := visit(w); err != nil {
 				return err
 			}
 		}
-		if !out.More {
+		if !response.More {
 			return nil
 		}
 	}
 }
 
-// Partners returns the other institutions that have a node. It also returns the number of requests
-// from and to each of them.
+// Partners returns the other institutions that run a node, with the number of requests exchanged
+// with each.
 func (c *Client) Partners(ctx context.Context) ([]*apiv1.Partner, error) {
-	out, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
+	response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPartnersResponse, error) {
 		return apiv1.NewPartnersClient(conn).ListPartners(ctx, &apiv1.ListPartnersRequest{})
 	})
-	return out.GetPartners(), err
+	return response.GetPartners(), err
 }
 
-// SetAcceptance sets the limits within which the holds that a partner asks for are accepted without
-// a person.
-func (c *Client) SetAcceptance(ctx context.Context, in *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error) {
+// SetAcceptance sets the limits within which a partner's holds are accepted automatically.
+func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error) {
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Partner, error) {
-		return apiv1.NewPartnersClient(conn).SetAcceptance(ctx, in)
+		return apiv1.NewPartnersClient(conn).SetAcceptance(ctx, request)
 	})
 }
 
-// PartnerMessages calls each for the signed messages about a hold or warning, with their receipts. If about is
-// empty, it reads all messages.
-func (c *Client) PartnerMessages(ctx context.Context, about string, each func(*apiv1.KeptMessage) error) error {
-	in := &apiv1.ListMessagesRequest{About: about}
+// PartnerMessages calls visit for each signed message, with its receipt, about the hold or warning
+// with the given ID. An empty id selects all messages.
+func (c *Client) PartnerMessages(ctx context.Context, id string, visit func(*apiv1.KeptMessage) error) error {
+	request := &apiv1.ListMessagesRequest{About: id}
 	for {
-		out, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
-			return apiv1.NewPartnersClient(conn).ListMessages(ctx, in)
+		response, err := partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
+			return apiv1.NewPartnersClient(conn).ListMessages(ctx, request)
 		})
 		if err != nil {
 			return err
 		}
-		for _, m := range out.Messages {
-			if err := each(m); err != nil {
+		for _, m := range response.Messages {
+			if err := visit(m); err != nil {
 				return err
 			}
 		}
-		if in.After = out.Next; in.After == 0 {
+		if request.After = response.Next; request.After == 0 {
 			return nil
 		}
 	}

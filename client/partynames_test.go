@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// sdnRecord returns a line of sdn.csv, the sanctions list of the US Treasury, about a party that does not exist.
+// sdnRecord returns a fictitious record of sdn.csv, the US Treasury's sanctions list.
 func sdnRecord(name, partyType, remarks string) string {
 	return fmt.Sprintf("7,%q,%s,\"TEST\",-0- ,-0- ,-0- ,-0- ,-0- ,-0- ,-0- ,%q\n", name, partyType, remarks)
 }
 
-// valuesIn returns the identifiers of a list without their kinds. Identifiers for the watch list are in
-// brackets.
-func valuesIn(t *testing.T, format client.Format, text string) string {
+// listedValues returns the identifiers in a list, separated by "|". Watch-list entries are in
+// parentheses.
+func listedValues(t *testing.T, format client.Format, text string) string {
 	t.Helper()
 	rows, err := partyRows(t, format, text)
 	if err != nil {
@@ -52,7 +52,7 @@ func TestNamesOfPublishedListAreRead(t *testing.T) {
 		{"示例(香港)有限公司", "-0- ", "", "示例(香港)有限公司"},
 		{"Al Example (AE) (مثال (original script); Example Two)", "-0- ", "", "Al Example (AE)|Al Example|مثال|Example Two"},
 	} {
-		if got := valuesIn(t, client.FormatOFAC, sdnRecord(c.name, c.partyType, c.aliases)); got != c.want {
+		if got := listedValues(t, client.FormatOFAC, sdnRecord(c.name, c.partyType, c.aliases)); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestUNAliasOfLowQualityIsPutOnWatchList(t *testing.T) {
 		"<ENTITY_ALIAS><QUALITY>a.k.a.</QUALITY><ALIAS_NAME>EB</ALIAS_NAME></ENTITY_ALIAS>" +
 		"<COMMENTS1>It moves money. SWIFT: EXAMKPPY. International Maritime Organization (IMO) Number: 1234567.</COMMENTS1></ENTITY></CONSOLIDATED_LIST>"
 	want := "Testa|Testa Exemplo|(Abu Testa)|测试甲|Testa Jia|测试乙|测试丙|Example Bank|Exbank|KP/BIC/EXAMKPPY|GB/IMO/1234567"
-	if got := valuesIn(t, client.FormatUN, text); got != want {
+	if got := listedValues(t, client.FormatUN, text); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -142,7 +142,7 @@ func TestNumbersOfPublishedListAreRead(t *testing.T) {
 		{"-0- ", "Registration Number 42 (Virgin Islands, British)", "VG/REGISTRATION/42"},
 		{"individual", "President since 1979; National Level Prosecutor, 20th District; POB Number 9", ""},
 	} {
-		got := valuesIn(t, client.FormatOFAC, sdnRecord("X Y", c.partyType, c.remarks+"."))
+		got := listedValues(t, client.FormatOFAC, sdnRecord("X Y", c.partyType, c.remarks+"."))
 		if got = strings.TrimPrefix(strings.TrimPrefix(got, "X Y"), "|"); got != c.want {
 			t.Errorf("%s: %s, want %s", c.remarks, got, c.want)
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// CountPayments returns the number of payments that the nodes of the caller's institution have
-// answered since a time, by hour and advice.
+// CountPayments returns how many payments our nodes have checked since the given time, by hour and
+// advice.
 func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error) {
 	in := &apiv1.CountPaymentsRequest{FromMs: max(0, since.UnixMilli())}
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CountPaymentsResponse, error) {

@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// FuzzPayments checks that each row of a file of payments becomes a question (a check to send) or an error, in the
-// order of the file. Each question names a subject, and has the bytes that the protobuf library would write.
+// FuzzPayments checks that each row yields either a check request or an error, in file order. Each
+// request must have a subject, and must encode exactly as the protobuf library would encode it.
 func FuzzPayments(f *testing.F) {
 	for _, seed := range []string{
 		"payee.merchant,amount,currency,time\n102/1,100,CNY,2026-12-01 08:00\n,1.5,CNY,\n",
