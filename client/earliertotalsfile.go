@@ -89,14 +89,14 @@ func (s *Settled) readTotal(columns []Column, row *Row, amounts Amounts) (figure
 		return figure, row.Err()
 	}
 	q, amountText := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, ""
-	figure.Rail, figure.Wallet = s.Rail, walletOf(columns, row)
+	figure.Rail, figure.Wallet = s.Rail, walletBrand(columns, row)
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
 		case c.Field == "count":
 			figure.Count, err = parseCount(text)
 		case text == "" || c.Field == walletNameField.Name:
 		case c.Field == "rail" || c.Field == "channel" || c.Field == "scene":
-			err = setWord(&figure.Words, c.Field, text)
+			err = setCategory(&figure.Words, c.Field, text)
 		default:
 			if strings.HasPrefix(c.Field, "amount") {
 				amountText = text

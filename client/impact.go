@@ -87,7 +87,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 }
 
 // RecordImport stores a forecast as the baseline for later imports of the list. The import occupies
-// the ledger entries from up to, but not including, to.
+// the ledger entries in the range [from, to).
 //
 // confirmed means that a person approved an unusual list. An unusual list without approval creates
 // an inbox entry, whose ID is returned.

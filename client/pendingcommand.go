@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// pendingCommand is a command that is being filled or sent. It also has the lines of the file from which its items
-// come. The channel done is closed when the network has answered the command.
+// pendingCommand is an import command that is being filled or sent. Its slices are parallel, with
+// one element per item. done is closed when the network has answered.
 type pendingCommand struct {
 	items  []risk.Item
 	bodies []risk.Body
@@ -17,15 +17,15 @@ type pendingCommand struct {
 	done   chan struct{}
 }
 
-// submitNext submits the command that is being filled. isLast is true at the end of the list.
+// submitNext submits the current command and starts a new one. isLast marks the end of the file.
 func (run *importRun) submitNext(isLast bool) error {
 	command := run.next
 	run.next = newPendingCommand()
 	return run.submit(command, isLast)
 }
 
-// send sends a command. It first waits if too many commands are in flight, or if one of them is about the same
-// listing.
+// send sends a command in the background. It blocks while too many commands are in flight, or while
+// another command affects the same listing.
 func (run *importRun) send(command *pendingCommand) {
 	if len(command.items) == 0 {
 		return
@@ -40,7 +40,7 @@ func (run *importRun) send(command *pendingCommand) {
 	run.mu.Unlock()
 	run.group.Go(func() error {
 		receipt, err := sendItems(run.ctx, run.To, command.items, command.bodies)
-		if isDrafted(err) { // the other records go into the same draft
+		if isDrafted(err) { // keep going; later commands join the same draft
 			run.mu.Lock()
 			run.drafted = err
 			run.mu.Unlock()
@@ -61,13 +61,13 @@ func (run *importRun) send(command *pendingCommand) {
 // waitForListing waits until no command about the same listing is in flight.
 func (run *importRun) waitForListing(key listingKey) {
 	run.mu.Lock()
-	before := run.inFlight[key]
+	previous := run.inFlight[key]
 	run.mu.Unlock()
-	if before == nil {
+	if previous == nil {
 		return
 	}
 	select {
-	case <-before.done:
+	case <-previous.done:
 	case <-run.ctx.Done():
 	}
 }
@@ -83,7 +83,6 @@ func (run *importRun) finishCommand(command *pendingCommand) {
 	close(command.done)
 }
 
-// countOutcomes counts the outcomes of one command.
 func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(command.items) {
 		return bilingual.Errorf("节点返回了 %d 个结果，而提交了 %d 行，请重新导入",
@@ -142,9 +141,9 @@ func (s *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.
 
 // hasSpaceFor reports whether the parts of one record fit into the command.
 func (s *pendingCommand) hasSpaceFor(parts []casePart) bool {
-	bytes := s.bytes
+	size := s.bytes
 	for i := range parts {
-		bytes += len(parts[i].body.Data) + 24
+		size += len(parts[i].body.Data) + 24
 	}
-	return len(s.items)+len(parts) <= risk.MaxItems && bytes <= batchBytes
+	return len(s.items)+len(parts) <= risk.MaxItems && size <= batchBytes
 }

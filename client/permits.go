@@ -19,19 +19,19 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// PermitsProtocol is the first protocol with permits. A permit allows an acquirer to use a product,
-// such as App payment, for its merchants.
+// PermitsProtocol is the first protocol version with permits. A permit allows an acquirer to offer
+// a product, such as in-app payment, to its merchants.
 const PermitsProtocol = 7
 
-// Permits returns the products and the permits. An empty product or acquirer selects all.
+// Permits lists products and permits. An empty product or acquirer matches all.
 func (c *Client) Permits(ctx context.Context, product, acquirer string) (*apiv1.ListPermitsResponse, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListPermitsResponse, error) {
 		return apiv1.NewPermitsClient(conn).ListPermits(ctx, &apiv1.ListPermitsRequest{Product: product, Acquirer: acquirer})
 	})
 }
 
-// CheckPermit asks whether a merchant, such as 0102/4711, is allowed to accept payments with a product. The node sees
-// the code of the acquirer, but only a token (keyed hash) of the merchant.
+// CheckPermit asks whether a merchant, such as 0102/4711, may use a product. The node sees the
+// acquirer's code, but only a keyed hash of the merchant.
 func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minSize uint64) (*apiv1.CheckPermitResponse, error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
@@ -43,11 +43,11 @@ func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minS
 	}
 	deadline := time.Now().Add(patience)
 	for wait := firstWait; ; wait = nextWait(wait) {
-		in := &apiv1.CheckPermitRequest{Product: product, ScopesVersion: keys.version, MinSize: minSize}
-		in.Subject, _ = keys.makeSubject("", subject, nil)
-		in.Subject.Acquirer = acquirerIn(subject)
+		request := &apiv1.CheckPermitRequest{Product: product, ScopesVersion: keys.version, MinSize: minSize}
+		request.Subject, _ = keys.makeSubject("", subject, nil)
+		request.Subject.Acquirer = acquirerIn(subject)
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CheckPermitResponse, error) {
-			return apiv1.NewPermitsClient(conn).CheckPermit(ctx, in)
+			return apiv1.NewPermitsClient(conn).CheckPermit(ctx, request)
 		})
 		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !pause(ctx, wait) {
 			return out, err
@@ -58,9 +58,8 @@ func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minS
 	}
 }
 
-// acquirerOf returns the acquirer's code that a node receives together with the tokens of a
-// merchant. It is empty for a merchant that is the payer, and if the node is too old to know the
-// field.
+// acquirerOf returns the acquirer code to send along with a merchant's hashes. It returns "" if the
+// merchant is the payer or the node is too old for the field.
 func (k *Keyring) acquirerOf(role string, s token.Subject) string {
 	if !k.acquirers || s.Kind != risk.KindMerchant || role == risk.RolePayer.String() {
 		return ""
@@ -68,8 +67,7 @@ func (k *Keyring) acquirerOf(role string, s token.Subject) string {
 	return acquirerIn(s)
 }
 
-// acquirerIn returns the acquirer's code, which is the part of a merchant's identifier before the
-// slash.
+// acquirerIn returns the acquirer code of a merchant: the part before the slash.
 func acquirerIn(s token.Subject) string {
 	if s.Kind != risk.KindMerchant {
 		return ""
@@ -81,25 +79,24 @@ func acquirerIn(s token.Subject) string {
 	return code
 }
 
-// AcquirerNamed returns the code of the acquirer that has a name in the directory of institution
-// codes.
+// AcquirerNamed looks up an acquirer's code by name.
 func AcquirerNamed(directory *risk.InstitutionCodes, name string) (string, error) {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, name)
 	if err != nil {
 		return "", bilingual.Errorf("收单机构代码或名称有误：%v", "acquirer: %w", withoutKind(err))
 	}
-	at := directory.Find(1<<risk.KindMerchant, code)
-	if at < 0 {
+	index := directory.Find(1<<risk.KindMerchant, code)
+	if index < 0 {
 		return "", bilingual.Errorf("机构代码表中没有收单机构 %q，请用 risknet institution code list 查询", "acquirer: no institution has the code or name %q for its merchants; see risknet institution code list", code)
 	}
-	return directory.List[at].Code(), nil
+	return directory.List[index].Code(), nil
 }
 
-// ParseUntil reads the end of a period, in milliseconds. A date means the end of that day in this machine's time
-// zone.
+// ParseUntil parses the end of a period into Unix milliseconds. A bare date means the end of that
+// day in the local time zone.
 func ParseUntil(text string) (int64, error) {
-	if plain := strings.TrimSpace(norm.NFKC.String(text)); plain != "" {
-		text = plain
+	if normalised := strings.TrimSpace(norm.NFKC.String(text)); normalised != "" {
+		text = normalised
 	}
 	s, err := parseSpan(text, time.Local)
 	if s.day {
@@ -108,8 +105,8 @@ func ParseUntil(text string) (int64, error) {
 	return s.last, err
 }
 
-// LastDay returns the last day of a period, in the form that [ParseUntil] reads. If the period does
-// not end with a day in this machine's time zone, it returns the time.
+// LastDay is the inverse of [ParseUntil]. It returns a date if until is a local midnight, and a
+// full timestamp otherwise.
 func LastDay(until int64) string {
 	day := time.UnixMilli(until - 1).Format(time.DateOnly)
 	if end, err := ParseUntil(day); err == nil && end == until {
@@ -118,16 +115,16 @@ func LastDay(until int64) string {
 	return apiv1.Moment(until)
 }
 
-// PermitsNode returns products and institution codes. [Client] implements PermitsNode.
+// PermitsNode is the part of [Client] that [PermittedProducts] needs.
 type PermitsNode interface {
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 	Permits(ctx context.Context, product, acquirer string) (*apiv1.ListPermitsResponse, error)
 }
 
-// PermittedProducts returns the code of an institution and the products for which it has a permit. The
-// hub needs them when it suspends the institution. If the directory of institution codes does not
-// have the name, the code is empty, and the products are the permitted products of all acquirers.
+// PermittedProducts returns an institution's code and the products that it has permits for. The hub
+// uses this when it suspends the institution. If the name is not in the directory, code is empty
+// and products covers all acquirers.
 func PermittedProducts(ctx context.Context, node PermitsNode, institution string) (code string, products []string, err error) {
 	network, err := node.Network(ctx)
 	if err != nil || network.Protocol < PermitsProtocol {
@@ -149,8 +146,8 @@ func PermittedProducts(ctx context.Context, node PermitsNode, institution string
 	return code, products, err
 }
 
-// PermitRequest asks the hub for a permit. Nodes pass it on encrypted. It is not in the ledger,
-// because there it would link the institution's reporting id to its code.
+// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger, where
+// it would link the institution's pseudonym to its public code.
 type PermitRequest struct {
 	Version  int    `json:"risknet_permit_request"`
 	Network  string `json:"network"`
@@ -167,7 +164,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	if network.Protocol < PermitsProtocol {
 		return "", bilingual.Errorf("网络协议升级到版本 %d 后才能开通产品，当前为版本 %d；由清算机构升级", "protocol: products need protocol %d, and the network uses protocol %d; the hub raises it", PermitsProtocol, network.Protocol)
 	}
-	if _, err := c.Permits(ctx, product, acquirer); err != nil { // there is no such product
+	if _, err := c.Permits(ctx, product, acquirer); err != nil { // fails for an unknown product
 		return "", err
 	}
 	text, err := json.Marshal(&PermitRequest{1, fmt.Sprintf("%x", network.NetworkId), product, acquirer})
@@ -181,20 +178,19 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	return node, err
 }
 
-// aboutPermit distinguishes the requests for permits from other encrypted requests to the hub.
+// aboutPermit tags permit requests among the encrypted requests to the hub.
 const aboutPermit = "permit"
 
 // WaitingPermit is a request that the hub has not decided yet.
 type WaitingPermit struct {
 	PermitRequest
-	ID          string // id at the hub's node
-	Institution string // institution whose node has sent the request
+	ID          string // ID on the hub's node
+	Institution string // the sender
 	At          int64
-	Err         error // why the request cannot be read
+	Err         error // set if the request is unreadable
 }
 
-// AskedPermits returns this institution's requests for permits that the hub has not decided yet. It returns none for
-// an institution without a node.
+// AskedPermits returns our pending permit requests. An institution without a node has none.
 func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err error) {
 	err = c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "product_asked" {
@@ -208,45 +204,45 @@ func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err er
 	return list, err
 }
 
-// WaitingPermits returns the requests that wait at the hub's node, and removes the requests whose ids are in handled.
-// Only the hub is allowed to call it.
+// WaitingPermits removes the requests whose IDs are in handled, and returns those still pending.
+// Only the hub may call it.
 func (c *Client) WaitingPermits(ctx context.Context, handled ...string) (list []WaitingPermit, err error) {
 	passed, err := c.passedToHub(ctx, aboutPermit, handled)
 	for _, request := range passed {
-		w := WaitingPermit{ID: request.ID, Institution: request.Institution, At: request.sentAt, Err: request.Err}
-		if w.Err == nil {
-			w.Err = json.Unmarshal(request.Text, &w.PermitRequest)
+		waitingPermit := WaitingPermit{ID: request.ID, Institution: request.Institution, At: request.sentAt, Err: request.Err}
+		if waitingPermit.Err == nil {
+			waitingPermit.Err = json.Unmarshal(request.Text, &waitingPermit.PermitRequest)
 		}
-		if w.Err == nil && w.Version != 1 {
-			w.Err = errors.New("request: is of a later version; use a newer program")
+		if waitingPermit.Err == nil && waitingPermit.Version != 1 {
+			waitingPermit.Err = errors.New("request: is of a later version; use a newer program")
 		}
-		list = append(list, w)
+		list = append(list, waitingPermit)
 	}
 	return list, err
 }
 
-// ChangePermits sends the hub's decisions to grant, refuse or revoke permits. The network applies all of them or
-// none. After that, ChangePermits removes the requests that were decided. If the program stops between these two
-// steps, the requests are shown as undecided until the hub decides again.
-func ChangePermits(ctx context.Context, c *Client, to Sender, changes ...risk.PermitChange) (*apiv1.Receipt, error) {
-	receipt, err := to.Do(ctx, &risk.Permits{Changes: changes}, nil, nil)
+// ChangePermits atomically applies the hub's decisions to grant, refuse or revoke permits, and then
+// removes the corresponding requests. After a crash between the two steps, the requests appear
+// pending until the hub decides them again.
+func ChangePermits(ctx context.Context, c *Client, sender Sender, changes ...risk.PermitChange) (*apiv1.Receipt, error) {
+	receipt, err := sender.Do(ctx, &risk.Permits{Changes: changes}, nil, nil)
 	if err != nil {
 		return receipt, err
 	}
 	return receipt, c.DropAnswered(ctx, changes)
 }
 
-// DropAnswered removes the requests that the changes have decided.
+// DropAnswered removes the pending requests that match changes.
 func (c *Client) DropAnswered(ctx context.Context, changes []risk.PermitChange) error {
 	waiting, err := c.WaitingPermits(ctx)
 	if err != nil {
 		return fmt.Errorf("the permits were changed, but their requests may still be shown as waiting: %w", err)
 	}
 	var answeredIDs []string
-	for _, w := range waiting {
+	for _, waitingPermit := range waiting {
 		for _, change := range changes {
-			if w.Err == nil && w.Product == change.Product && w.Acquirer == change.Acquirer {
-				answeredIDs = append(answeredIDs, w.ID)
+			if waitingPermit.Err == nil && waitingPermit.Product == change.Product && waitingPermit.Acquirer == change.Acquirer {
+				answeredIDs = append(answeredIDs, waitingPermit.ID)
 			}
 		}
 	}

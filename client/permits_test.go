@@ -14,7 +14,7 @@ func TestLastDayIsInverseOfParseUntil(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := client.LastDay(until); got != text {
-			t.Errorf("%s is written as %s", text, got)
+			t.Errorf("LastDay(ParseUntil(%s)) = %s", text, got)
 		}
 	}
 	noon := time.Date(2027, 12, 31, 12, 0, 0, 0, time.Local).UnixMilli()

@@ -10,16 +10,17 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// rowsAsText returns the cells of each row as field=cell, or the error.
+// rowsAsText formats each row as field=cell pairs. It returns "stops: …" for a file error and
+// "line: …" for a row error.
 func rowsAsText(rows *client.RowReader, err error) string {
 	if err != nil {
 		return "stops: " + err.Error()
 	}
-	var texts []string
+	var values []string
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			return strings.Join(texts, "; ")
+			return strings.Join(values, "; ")
 		}
 		if err != nil || row.Fault != "" {
 			return "line: " + row.Fault
@@ -30,14 +31,14 @@ func rowsAsText(rows *client.RowReader, err error) string {
 				cells = append(cells, c.Field+"="+row.Cells[i])
 			}
 		}
-		texts = append(texts, strings.Join(cells, " "))
+		values = append(values, strings.Join(cells, " "))
 	}
 }
 
-func csvOptions(t *testing.T, texts ...string) (o client.RowOptions) {
+func csvOptions(t *testing.T, values ...string) (o client.RowOptions) {
 	t.Helper()
 	o.Format = client.FormatCSV
-	for _, text := range texts {
+	for _, text := range values {
 		column, err := client.ParseColumn(text)
 		if err != nil {
 			t.Fatal(err)
@@ -109,7 +110,7 @@ func TestPaymentHasPayerAndPayee(t *testing.T) {
 	}
 }
 
-func TestNamedColumnKeepsRole(t *testing.T) {
+func TestMappedColumnKeepsRole(t *testing.T) {
 	const table = "收款商户,付款卡,收款人\n1,2,3\n"
 	if got, want := readPayments(table, csvOptions(t, "收款商户=merchant", "付款卡=card", "收款人=account")), "payee.merchant=1 payer.card=2 payee.account=3"; got != want {
 		t.Errorf("%s, want %s", got, want)
@@ -120,16 +121,16 @@ func TestNamedColumnKeepsRole(t *testing.T) {
 }
 
 func TestTableWithUnclearPartyIsRefused(t *testing.T) {
-	for table, advice := range map[string]string{
+	for table, mapping := range map[string]string{
 		"订单号,会员手机号,商户号\n1,13700109005,0102/7101\n":                     "会员手机号=payer.phone",
 		"付款账号,清算账号\n1,2\n":                                             "清算账号=payee.account",
 		"订单号,商户号,付款手机号,订单金额(元),实付金额(元)\n1,0102/7101,13700109005,5,4\n": "订单金额(元)=amount",
 	} {
 		got := readPayments(table, csvOptions(t))
-		if !strings.HasPrefix(got, "stops: ") || !strings.Contains(got, "--column '"+advice+"'") {
+		if !strings.HasPrefix(got, "stops: ") || !strings.Contains(got, "--column '"+mapping+"'") {
 			t.Errorf("%s: %s", table, got)
 		}
-		if got := readPayments(table, csvOptions(t, advice)); strings.HasPrefix(got, "stops: ") || !strings.Contains(got, advice[strings.IndexByte(advice, '=')+1:]+"=") {
+		if got := readPayments(table, csvOptions(t, mapping)); strings.HasPrefix(got, "stops: ") || !strings.Contains(got, mapping[strings.IndexByte(mapping, '=')+1:]+"=") {
 			t.Errorf("%s with the column that the error names: %s", table, got)
 		}
 	}

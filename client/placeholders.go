@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// reportPlaceholders adds a reason to the answer for each identifier that is a placeholder, such as
-// NULL. So the user notices a column without real identifiers. The node sees only tokens, and
-// compares them with placeholders only if it has found a listing.
+// reportPlaceholders adds a reason to the answer for each identifier that is a placeholder such as
+// NULL, so that the user notices a column of bogus values. The node cannot do this in general: it
+// sees only hashes, and tests them for placeholders only when it finds a listing.
 func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
@@ -20,14 +20,14 @@ func (q *Question) reportPlaceholders(answer *apiv1.CheckResponse) {
 		if s.unread != "" {
 			continue
 		}
-		nobody := token.NobodyOf(s.subject)
-		if nobody == token.Somebody || s.subject.Kind == risk.KindDomain { // the domain of a mail provider can be listed itself
+		placeholder := token.NobodyOf(s.subject)
+		if placeholder == token.Somebody || s.subject.Kind == risk.KindDomain { // a mail provider's domain may be listed
 			continue
 		}
 		isAboutSubject := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
 		if !slices.ContainsFunc(answer.Reasons, isAboutSubject) {
 			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
-				Text: "the value " + nobody.String() + ", so it counts as not listed", TextZh: "该值" + nobody.Chinese() + "，视为未列入名单"})
+				Text: "the value " + placeholder.String() + ", so it counts as not listed", TextZh: "该值" + placeholder.Chinese() + "，视为未列入名单"})
 		}
 	}
 }

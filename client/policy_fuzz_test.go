@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FuzzPolicy checks that each accepted text is a valid policy, and that this policy stays the same
-// if it is written and read again. It also checks that an error has only one line.
+// FuzzPolicy checks that every accepted text is a valid policy that survives a round trip, and that
+// errors are a single line.
 func FuzzPolicy(f *testing.F) {
 	p := risk.DefaultPolicy()
 	p.Cases = []risk.CaseLife{{Code: 99, Days: 30}}

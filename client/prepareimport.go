@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PrepareImport sets the fields of an import that depend on the network: the keys with which identifiers become
-// tokens, the protocol, and the access to ended listings. The caller sets To before, or leaves it nil for a dry run.
+// PrepareImport fills in the fields of im that depend on the network, such as the hashing keys and
+// the protocol features. Set im.To first, or leave it nil for a dry run.
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
 	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
 	if im.Own != nil {
 		im.Own.To = c.PutOverrides
-		if _, err := c.PutOverrides(ctx, nil); err != nil { // an error must come before anything is reported
+		if _, err := c.PutOverrides(ctx, nil); err != nil { // fail early, before anything is published
 			return fmt.Errorf("here: %w", err)
 		}
 	}
@@ -43,7 +43,7 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 // LifeError means that a listing would last longer than the network allows for its risk code.
 type LifeError struct {
 	Code uint16
-	Days int // the longest time that is allowed
+	Days int // the maximum lifetime
 }
 
 func (e *LifeError) Error() string {
@@ -55,9 +55,8 @@ func (e *LifeError) Chinese() string {
 	return fmt.Sprintf("截止日：风险类型 %d 的名单记录在本网络最长为 %d 天，请填写 %dd 或更短", e.Code, e.Days, e.Days)
 }
 
-// FitLife compares the end of a report with the longest time that the network allows for its risk
-// code. If the user has asked for a later end, FitLife returns a [LifeError]. If the later end is
-// the default, FitLife shortens it.
+// FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
+// late, it returns a [LifeError] when the user requested that expiry, and otherwise shortens it.
 func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
 	lifetimes, _, err := c.Lives(ctx)
 	if err != nil {
@@ -72,14 +71,14 @@ func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error
 	case isRequested:
 		return &LifeError{r.Item.Code, int(maxLifetime / (24 * time.Hour))}
 	}
-	r.Item.Expiry = now.Add(maxLifetime - time.Minute).UnixMilli() // the clock of this machine may be ahead
+	r.Item.Expiry = now.Add(maxLifetime - time.Minute).UnixMilli() // leave a minute for clock skew
 	return nil
 }
 
 // OriginOf returns the default origin for a list of the given format.
 func OriginOf(format Format) string {
 	if format == FormatIPsum {
-		return "copy:ipsum" // IPsum counts the lists of others that have an address
+		return "copy:ipsum" // IPsum aggregates other people's lists
 	}
 	if source := format.Source(); source != "" {
 		return "authority:" + source

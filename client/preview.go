@@ -9,16 +9,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// PreviewRows returns a line for each of the first rows of a file, with the fields that were recognised. A dry run of
-// an import or a report shows these lines to the user. Personal numbers are masked. The rows can still be read
-// afterwards.
+// PreviewRows describes up to limit rows for a dry run, showing the recognised fields with personal
+// numbers masked. It does not consume the rows.
 func PreviewRows(rows *RowReader, limit int) (lines []string) {
 	for _, row := range rows.Ahead() {
 		if len(lines) == limit {
 			break
 		}
 		if row.Fault != "" {
-			continue // the fault is reported with the other errors
+			continue // reported later with the other errors
 		}
 		var cells []string
 		for i, c := range rows.Columns {
@@ -31,8 +30,8 @@ func PreviewRows(rows *RowReader, limit int) (lines []string) {
 	return lines
 }
 
-// maskCell masks personal numbers in a cell. It first tries the cell as it is written, and then the
-// normal form of the identifier, because mask does not recognise all ways to write a number.
+// maskCell masks personal numbers in a cell. If the raw text does not match, it tries the
+// normalised identifier, because package mask does not recognise every notation.
 func maskCell(field, cell string) string {
 	masked := mask.Text(field + " " + cell)
 	kind, err := risk.ParseKind(field[strings.LastIndexByte(field, '.')+1:])

@@ -11,9 +11,8 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// Calls to nodes do not use a web proxy from the environment. Go reads these settings only once in
-// each process, and never uses a proxy for loopback. So the test starts another process, which
-// calls an address of this machine that is not loopback.
+// Calls to nodes must ignore the proxy environment variables. Go reads them once per process and
+// never proxies loopback, so the test uses a subprocess and a non-loopback local address.
 func TestNodesAreNotCalledThroughWebProxy(t *testing.T) {
 	nodeAddress := os.Getenv("RISKNET_TEST_OWN_ADDRESS")
 	if nodeAddress == "" {
@@ -58,7 +57,7 @@ func callNodeWithProxySet(t *testing.T) {
 	}
 }
 
-// closedPort returns a closed port at an address of this machine that is not loopback.
+// closedPort returns a closed port on a non-loopback local address.
 func closedPort(t *testing.T) string {
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// listedParty is a record of a published sanctions list. The test reads the record without the code of the import, so
-// that it can find errors of the import.
+// listedParty is a record of a sanctions list. The tests parse it independently of the importer, so
+// that they can catch the importer's mistakes.
 type listedParty struct {
 	reference string
 	kind      risk.Kind
@@ -24,9 +24,8 @@ type listedParty struct {
 	numbers   []string
 }
 
-// publishedLists returns the published lists for the test. If the environment variable
-// RISKNET_PUBLISHED_LISTS names a directory, these are the complete files of the US Treasury and
-// the UN in this directory. Otherwise they are small samples.
+// publishedLists returns small samples of the US Treasury and UN lists. Set RISKNET_PUBLISHED_LISTS
+// to a directory to use the complete files instead.
 func publishedLists(t *testing.T) (sdn, un string) {
 	dir := os.Getenv("RISKNET_PUBLISHED_LISTS")
 	if dir == "" {
@@ -46,9 +45,9 @@ func publishedLists(t *testing.T) (sdn, un string) {
 	return read("*sdn*.csv"), read("*consolidated*.xml")
 }
 
-// remarkedNumbers finds the numbers in the remarks of the SDN list. It recognises the word before a number, such as
-// "No." or "Passport", and does not use the code of the import.
-var remarkedNumbers = regexp.MustCompile(`(?:^|; )(?:alt\. )?[A-Z][^;()]*?(?:No\.?|Number|#|ID|Card|Code|Passport|R\.F\.C\.|RFC|C\.U\.R\.P\.|D\.N\.I\.|SWIFT/BIC|\(USCCC?\)):? ([A-Z0-9][-A-Z0-9./ ]*[0-9][-A-Z0-9./ ]*)(?: \(| issued| expires|;|\.$)`)
+// numbersInRemarks finds the numbers in the Treasury's remarks by their labels, such as "No." or
+// "Passport".
+var numbersInRemarks = regexp.MustCompile(`(?:^|; )(?:alt\. )?[A-Z][^;()]*?(?:No\.?|Number|#|ID|Card|Code|Passport|R\.F\.C\.|RFC|C\.U\.R\.P\.|D\.N\.I\.|SWIFT/BIC|\(USCCC?\)):? ([A-Z0-9][-A-Z0-9./ ]*[0-9][-A-Z0-9./ ]*)(?: \(| issued| expires|;|\.$)`)
 
 func parseSDN(t *testing.T, text string) (parties []listedParty) {
 	for _, line := range strings.SplitAfter(text, "\n") {
@@ -67,7 +66,7 @@ func parseSDN(t *testing.T, text string) (parties []listedParty) {
 		default:
 			continue
 		}
-		for _, number := range remarkedNumbers.FindAllStringSubmatch(fields[11], -1) {
+		for _, number := range numbersInRemarks.FindAllStringSubmatch(fields[11], -1) {
 			party.numbers = append(party.numbers, number[1])
 		}
 		parties = append(parties, party)
@@ -121,8 +120,7 @@ func importPublished(t *testing.T, network *fakeNetwork, format client.Format, t
 	return got
 }
 
-// checkKeyring returns a keyring for checks. It has the same token keys as the keyring of
-// newSource, which is for listings.
+// checkKeyring returns a keyring for lookups, with the same keys that newSource lists under.
 func checkKeyring(t *testing.T) *token.Keyring {
 	t.Helper()
 	keys, err := token.NewKeyring(token.NewKey(1, [32]byte([]byte("0123456789abcdef0123456789abcdef"))))
@@ -146,8 +144,8 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 	return false
 }
 
-// A check finds each party of a list by its published name, by its name in the form of payment
-// systems, and by each of its numbers.
+// Each party must be found by its published name, by its name as payment systems write it, and by
+// each of its numbers.
 func TestEachPartyOfPublishedListIsFound(t *testing.T) {
 	sdn, un := publishedLists(t)
 	keys := checkKeyring(t)
@@ -192,8 +190,7 @@ func TestEachPartyOfPublishedListIsFound(t *testing.T) {
 	}
 }
 
-// longestDigits returns the longest run of digits in a number. These digits are the same in all
-// forms of the number.
+// longestDigits returns the longest run of digits in a number, which is the same in any notation.
 func longestDigits(number string) (longest string) {
 	for _, digits := range strings.FieldsFunc(trimNumber(number), func(c rune) bool { return c < '0' || c > '9' }) {
 		if len(digits) > len(longest) {
@@ -207,8 +204,8 @@ func trimNumber(number string) string {
 	return strings.ToUpper(strings.NewReplacer(" ", "", "-", "", ".", "", "/", "").Replace(number))
 }
 
-// valuesByReference returns the identifiers that an import reads from each record, by the reference
-// of the record.
+// valuesByReference maps each record's reference to the identifiers that the importer reads from
+// it.
 func valuesByReference(t *testing.T, format client.Format, text string) map[string][]string {
 	t.Helper()
 	rows, err := partyRows(t, format, text)
@@ -227,7 +224,7 @@ func valuesByReference(t *testing.T, format client.Format, text string) map[stri
 	return values
 }
 
-// Two lists have the same person, and one of the lists then removes the person.
+// A person is on two lists and is then removed from one.
 func TestRemovalFromOneListKeepsOtherListing(t *testing.T) {
 	sdn := sdnRecord("EXEMPLO, Testa de", "individual", "Passport TX 000-123 (Guinea-Bissau).")
 	un := fixture(t, "consolidated.xml")
@@ -259,8 +256,8 @@ func TestRemovalFromOneListKeepsOtherListing(t *testing.T) {
 	}
 }
 
-// TestRemovalFromOneListKeepsOtherListing has one person. This test has the complete published
-// lists: each party that is removed from one list stays listed because of the other list.
+// This is TestRemovalFromOneListKeepsOtherListing for whole lists: emptying one list must not
+// affect the other's listings.
 func TestPublishedListsKeepSeparateListings(t *testing.T) {
 	sdn, un := publishedLists(t)
 	network := newNetwork(t)

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PurposesOf returns the purposes for which an institution may use the shared data. It returns zero if the institution
-// has none yet.
+// PurposesOf returns the purposes for which an institution may use the shared data, or zero if it
+// has none.
 func PurposesOf(institution *apiv1.Institution) (risk.Purpose, error) {
 	if institution.Purposes == "" || institution.Purposes == risk.Purpose(0).String() {
 		return 0, nil

@@ -8,19 +8,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Programs of protocol 1 or 2 must stop when the network uses a later protocol. Under the protocols 3 to 7, they can
-// still read the network's state, and stop only at a record that they do not know. So RaiseProtocol adds such a
-// record. Protocol 8 and later protocols store the state in another format, which stops these programs anyway.
+// Programs that only support protocol 1 or 2 must stop once the network moves on. Under protocols 3
+// to 7 they can still read the state, and stop only when they meet an unknown record, so
+// RaiseProtocol adds one. From protocol 8 on, the new storage format stops them anyway.
 const (
 	firstWithStopRecord = 3
 	lastWithStopRecord  = 7
 )
 
-// RaiseProtocol activates the next protocol, and then adds the record that stops programs of
-// protocol 1 and 2; see [risk.StopOlderPrograms]. The record may be missing, because RaiseProtocol
-// was interrupted between the two steps, or because an earlier program has raised the protocol. The
-// same call then adds it. RaiseProtocol returns the receipt of the last command.
-func RaiseProtocol(ctx context.Context, node *Client, to Sender, version uint32) (*apiv1.Receipt, error) {
+// RaiseProtocol activates a protocol version and then adds the record that stops old programs; see
+// [risk.StopOlderPrograms]. It returns the receipt of the last command.
+//
+// If the version is already active but the record is missing, for example after an interruption, it
+// adds just the record.
+func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uint32) (*apiv1.Receipt, error) {
 	network, err := node.Network(ctx)
 	if err != nil {
 		return nil, err
@@ -29,7 +30,7 @@ func RaiseProtocol(ctx context.Context, node *Client, to Sender, version uint32)
 	var raiseReceipt *apiv1.Receipt
 	var raiseErr error
 	if network.Protocol < version {
-		if raiseReceipt, raiseErr = to.Do(ctx, command, nil, nil); raiseErr != nil && !isDrafted(raiseErr) {
+		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isDrafted(raiseErr) {
 			return nil, raiseErr
 		}
 	}
@@ -37,7 +38,7 @@ func RaiseProtocol(ctx context.Context, node *Client, to Sender, version uint32)
 		codes, err := node.InstitutionCodes(ctx)
 		var receipt *apiv1.Receipt
 		if err == nil && codes.Version == 0 {
-			receipt, err = to.Do(ctx, risk.StopOlderPrograms(), nil, nil)
+			receipt, err = sender.Do(ctx, risk.StopOlderPrograms(), nil, nil)
 		}
 		switch {
 		case err != nil && !isDrafted(err):
@@ -49,5 +50,5 @@ func RaiseProtocol(ctx context.Context, node *Client, to Sender, version uint32)
 	if network.Protocol < version {
 		return raiseReceipt, raiseErr
 	}
-	return to.Do(ctx, command, nil, nil) // the network refuses it, because the protocol is in force
+	return sender.Do(ctx, command, nil, nil) // already active; return the network's refusal
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// rejectsInChinese translates the errors about fields from nodes of the second release, which send
-// them only in English. Errors of this program and of newer nodes have a Chinese text of their own.
+// rejectsInChinese translates field errors from second-release nodes, which send only English.
+// Newer errors carry their own Chinese text.
 var rejectsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",
@@ -84,7 +84,8 @@ var rejectsInChinese = map[string]string{
 	"is not known":                                                                        "填写的值无法识别，请核对",
 }
 
-// placeholderCure is the advice for an identifier that does not name a single subject, such as a placeholder.
+// placeholderCure is the bilingual advice for a value that matches too many subjects, such as a
+// placeholder.
 type placeholderCure token.Nobody
 
 func (c placeholderCure) String() string  { return token.Nobody(c).Cure() }
@@ -95,18 +96,18 @@ var placeholderCures = map[token.Nobody]string{
 	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
 }
 
-// RejectInChinese translates an error from a node of the second release, or from an import by that
-// release. It returns an empty text if there is no translation. A [Reject] and the errors of this
-// program have a Chinese text of their own.
+// RejectInChinese translates an error from the second release, or returns "" if it has no
+// translation. It is not needed for a [Reject] or any other current error, which already includes
+// Chinese.
 func RejectInChinese(reason string) string {
 	field, text, hasField := strings.Cut(reason, ": ")
 	if name, err := risk.ParseRefusal(field); err == nil {
 		return refusalsInChinese[name]
 	}
 	field = cmp.Or(listfile.FieldName(field).Chinese(), field)
-	for nobody, cure := range placeholderCures {
-		if strings.HasPrefix(text, nobody.String()) {
-			return field + "：" + nobody.Chinese() + "，" + cure
+	for placeholder, advice := range placeholderCures {
+		if strings.HasPrefix(text, placeholder.String()) {
+			return field + "：" + placeholder.Chinese() + "，" + advice
 		}
 	}
 	longest := ""

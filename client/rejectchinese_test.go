@@ -17,12 +17,11 @@ func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 		"a sentence of a newer node, which sends the Chinese one":         "",
 	} {
 		if got := RejectInChinese(reason); got != want {
-			t.Errorf("%q: %q, want %q", reason, got, want)
+			t.Errorf("%q: got %q, want %q", reason, got, want)
 		}
 	}
 }
 
-// Each error about a field of a record has a Chinese text.
 func TestEachRecordErrorHasChineseText(t *testing.T) {
 	for _, c := range []struct{ field, text, want string }{
 		{"phone", "10012345", "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"},

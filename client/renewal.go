@@ -8,22 +8,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A listing is renewed only by a report with a later source date. A file confirms its identifiers
-// at the time of each import, even if the file has not changed. So the source date of a report
-// moves forward in steps, counted from the time at which the file was made. Two imports within one
-// step have the same source date, so the second import changes nothing. An import after the next
-// step renews the listings.
+// A listing is renewed only by a report with a later source date. Importing a file should renew its
+// listings even if the file has not changed. So the source date starts at the file's timestamp and
+// advances in fixed steps. A second import within the same step changes nothing, and an import in a
+// later step renews the listings.
 
-// longestStep is slightly less than a day, in milliseconds. It is a prime number, so that the
-// source dates of two files that were made on the hour at different times are never equal.
+// longestStep is just under a day, in milliseconds. It is prime, so that files created on different
+// hours never produce the same source date.
 const longestStep = 86_399_993
 
-// renewalStepFor returns the step for listings that last a given time. Both are in milliseconds. It halves
-// the longest step until the step is at most an eighth of that time. So two imports have the same
-// step even if the times of their listings differ by a millisecond.
-func renewalStepFor(duration int64) int64 {
+// renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves
+// longestStep until it is at most an eighth of the lifetime. Halving keeps the step stable when the
+// lifetime varies slightly between imports.
+func renewalStepFor(lifetime int64) int64 {
 	step := int64(longestStep)
-	for step > 1 && step > duration/8 {
+	for step > 1 && step > lifetime/8 {
 		step /= 2
 	}
 	return step
@@ -31,13 +30,11 @@ func renewalStepFor(duration int64) int64 {
 
 func (r *Report) renewalStep() int64 { return renewalStepFor(r.Item.Expiry - r.now.UnixMilli()) }
 
-// hasFileDate reports whether the source date is the time of the file, because the user gave no
-// date.
+// hasFileDate reports whether the source date defaulted to the file's timestamp.
 func (r *Report) hasFileDate() bool { return r.isUndated && r.Item.SourceDate == r.fileTime }
 
-// sourceDate returns the date that the user gave, or the date that follows from the time of the
-// file. It ignores a time of the file that is more than [risk.MaxAheadMillis] in the future,
-// because that comes from a wrong clock.
+// sourceDate returns the user's date, or else the latest step after the file's timestamp. A
+// timestamp more than [risk.MaxAheadMillis] in the future is ignored as a clock error.
 func (r *Report) sourceDate() int64 {
 	if !r.hasFileDate() || r.isStale() {
 		return r.Item.SourceDate
@@ -49,17 +46,16 @@ func (r *Report) sourceDate() int64 {
 	return fileTime + max(0, now-fileTime)/step*step
 }
 
-// coversDate reports whether the file is at least as new as a listing with this source date.
-// Otherwise the file must not end the listing, because the listing comes from a newer file. Source
-// dates that come from the same file differ by whole steps.
+// coversDate reports whether the file is at least as new as a listing with this source date. A file
+// must not end listings that came from a newer file. A date that is a whole number of steps ahead
+// came from this same file.
 func (r *Report) coversDate(date int64) bool {
 	fileDate := r.Item.SourceDate
 	return fileDate == 0 || date <= fileDate || r.hasFileDate() && (date-fileDate)%r.renewalStep() == 0
 }
 
-// isStale reports whether the file is a copy of another institution's list, such as a public list,
-// and has not changed for longer than its listings last. The list may have changed since, so such a
-// copy renews nothing.
+// isStale reports whether the file is a copy of someone else's list and is older than the lifetime
+// of its listings. The original may have changed since, so a stale copy renews nothing.
 func (r *Report) isStale() bool {
 	now := r.now.UnixMilli()
 	return r.hasFileDate() && r.fileTime != 0 && r.Item.Origin.Kind == risk.OriginCopy && now-r.fileTime > r.Item.Expiry-now
@@ -67,8 +63,8 @@ func (r *Report) isStale() bool {
 
 var errStale = errors.New("expires: the listing has ended, and this copy has not changed for longer than its listings live; fetch it again, or give --source-date if it is up to date")
 
-// hasEnded reports whether a listing that was made from a stale copy has ended because its full time was over. That
-// is so if the listing was reported after the copy was made.
+// hasEnded reports whether a listing was already imported from this copy, or a newer one, and has
+// since ended. A stale copy must not revive it.
 func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	if run.Past == nil {
 		return false, nil
@@ -83,8 +79,8 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	return run.ended[key], nil
 }
 
-// readEnded finds the listings that the reporter has made from copies since this copy was made. The
-// value is false for a listing that is still current, or current again.
+// readEnded finds our listings from copied lists that are no older than this file. It maps each to
+// true if it has ended and has no current successor.
 func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 	ended := map[listingKey]bool{}
 	now := report.now.UnixMilli()

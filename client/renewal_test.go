@@ -12,7 +12,7 @@ import (
 
 const day = 24 * time.Hour
 
-// atNoon runs a test with fake time, which begins at noon of 18 December 2026 in UTC.
+// atNoon runs a test with a fake clock that starts at 12:00 UTC on 18 December 2026.
 func atNoon(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)))
@@ -81,8 +81,8 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 	}
 }
 
-// On the day before, an older version has imported the file, with the time of the file as the
-// source date.
+// Older versions used the file's timestamp as the source date. Their listings must still be
+// renewed.
 func TestListingWithFileTimeIsRenewed(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		network := newNetwork(t)
@@ -145,7 +145,7 @@ func TestStaleCopyRenewsNothing(t *testing.T) {
 		}
 		ownList := newSource(t, network, risk.KindDevice, "code", "7", "expires", "10d")
 		if got := ownList.importList("a\n"); got.Accepted != 1 || got.Stale != 0 {
-			t.Errorf("an own list of 1970: %s, %d stale", got.counts(), got.Stale)
+			t.Errorf("our own list, dated 1970: %s, %d stale", got.counts(), got.Stale)
 		}
 	})
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The command of leaf 20 has three reports, and the first report is a case, which means that it has two identifiers.
-// The command of leaf 21 lifts three listings: this case, named by its second identifier, a listing from before the
-// loss, and a lost listing of another institution.
+// Command 20 contains three reports, the first with two identifiers. Command 21 lifts three
+// listings: the first report (by its second identifier), a listing from before the loss, and
+// another institution's lost listing.
 func TestRepublishOmitsLiftedListings(t *testing.T) {
 	reports := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{{Op: risk.ItemPublish}, {Op: risk.ItemAlso}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}}}
 	lifts := &risk.Command{Params: &risk.Listings{}, Items: []risk.Item{
@@ -31,13 +31,13 @@ func TestRepublishOmitsLiftedListings(t *testing.T) {
 	var result RepublishResult
 	items, bodies := r.itemsToSend(first, &result)
 	if len(items) != 1 || len(bodies) != 1 || items[0].Op != risk.ItemPublish || bodies[0].Salt != first.Signed.Bodies[2].Salt {
-		t.Errorf("the items %v of the reports are sent, want one", items)
+		t.Errorf("reports: sent items %v, want one", items)
 	}
 	items, _ = r.itemsToSend(second, &result)
 	if len(items) != 1 || items[0].Target.Leaf != 4 {
-		t.Errorf("the items %v of the lifts are sent, want one", items)
+		t.Errorf("lifts: sent items %v, want one", items)
 	}
 	if want := (RepublishResult{Ended: 2, NotSendable: 2}); result != want {
-		t.Errorf("the other items are counted as %+v, want %+v", result, want)
+		t.Errorf("got result %+v, want %+v", result, want)
 	}
 }

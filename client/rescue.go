@@ -18,14 +18,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Rescue is a request for new keys of a hub that has lost its keys; see [risk.ReplaceHubKeys]. The
-// operators of all voting nodes have to sign it. It is a JSON file without secrets. The hub makes
-// the file, each operator signs a copy of it, and the hub joins the copies.
+// Rescue is a request to replace the hub's lost signing keys; see [risk.ReplaceHubKeys]. It is a
+// JSON file without secrets. The hub creates it, the operator of each voting node signs a copy, and
+// the hub merges the copies.
 type Rescue struct {
 	Network string       `json:"network"`
 	Until   time.Time    `json:"until"`
 	Keys    []string     `json:"keys"`       // new public keys, in hex
-	Ended   []string     `json:"ended_keys"` // ids of all current keys of the hub
+	Ended   []string     `json:"ended_keys"` // IDs of the keys to retire
 	Nodes   []RescueNode `json:"nodes"`      // all voting nodes
 }
 
@@ -34,12 +34,13 @@ type RescueNode struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
-	// Spared is set for the hub's own nodes. They need not sign if the other nodes are a majority.
+	// Spared is set if the node need not sign. The hub's own nodes are spared if the other nodes
+	// form a majority.
 	Spared    bool   `json:"spared,omitempty"`
 	Signature []byte `json:"signature,omitempty"`
 }
 
-// NewRescue makes a request for new keys of the hub to which the client's profile belongs.
+// NewRescue creates a request to replace the hub's keys. The client must use the hub's profile.
 func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -69,14 +70,14 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 	return r, nil
 }
 
-// rescueDays is the number of days for which a request is valid. The network allows a little more.
+// rescueDays is how long a request is valid, slightly below the network's limit.
 const rescueDays = 6
 
 // votingNodes returns the voting nodes. It sets Spared for the hub's own nodes if the other nodes
 // are a majority.
-func votingNodes(all []*apiv1.Node, hub string) (nodes []RescueNode) {
+func votingNodes(networkNodes []*apiv1.Node, hub string) (nodes []RescueNode) {
 	hubNodes := 0
-	for _, n := range all {
+	for _, n := range networkNodes {
 		if n.Suffrage != risk.Voter.String() {
 			continue
 		}
@@ -93,7 +94,7 @@ func votingNodes(all []*apiv1.Node, hub string) (nodes []RescueNode) {
 	return nodes
 }
 
-// ParseRescue reads a request from the text of its JSON file.
+// ParseRescue parses the JSON form of a request.
 func ParseRescue(text []byte) (*Rescue, error) {
 	r := &Rescue{}
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -107,24 +108,24 @@ func ParseRescue(text []byte) (*Rescue, error) {
 	return r, nil
 }
 
-// command returns the command for the network, without the signatures of the hub.
+// command builds the ledger command, which the hub has yet to sign.
 func (r *Rescue) command() (*risk.ReplaceHubKeys, error) {
-	p := &risk.ReplaceHubKeys{Until: r.Until.UnixMilli()}
+	params := &risk.ReplaceHubKeys{Until: r.Until.UnixMilli()}
 	for _, text := range r.Keys {
 		key, err := ParsePublicKey(text)
 		if err != nil {
 			return nil, fmt.Errorf("keys: %w", err)
 		}
-		p.Keys = append(p.Keys, key)
+		params.Keys = append(params.Keys, key)
 	}
 	for _, text := range r.Ended {
 		id, err := risk.ParseID(text)
 		if err != nil {
 			return nil, fmt.Errorf("ended_keys: %w", err)
 		}
-		p.Ended = append(p.Ended, id)
+		params.Ended = append(params.Ended, id)
 	}
-	if len(p.Keys) == 0 || len(p.Ended) == 0 || len(r.Nodes) == 0 {
+	if len(params.Keys) == 0 || len(params.Ended) == 0 || len(r.Nodes) == 0 {
 		return nil, errors.New("keys, ended_keys, nodes: one of them is missing; have the hub make the request again")
 	}
 	for _, n := range r.Nodes {
@@ -134,12 +135,12 @@ func (r *Rescue) command() (*risk.ReplaceHubKeys, error) {
 		}
 		switch {
 		case n.Spared:
-			p.Absent = append(p.Absent, id)
+			params.Absent = append(params.Absent, id)
 		case len(n.Signature) == ed25519.SignatureSize:
-			p.Consent = append(p.Consent, risk.Consent{Node: id, Signature: [ed25519.SignatureSize]byte(n.Signature)})
+			params.Consent = append(params.Consent, risk.Consent{Node: id, Signature: [ed25519.SignatureSize]byte(n.Signature)})
 		}
 	}
-	return p, nil
+	return params, nil
 }
 
 // consentBytes returns the bytes that a node signs.
@@ -148,15 +149,15 @@ func (r *Rescue) consentBytes() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("network: %w", err)
 	}
-	p, err := r.command()
+	params, err := r.command()
 	if err != nil {
 		return nil, err
 	}
-	return p.ConsentBytes(network), nil
+	return params.ConsentBytes(network), nil
 }
 
-// Code returns a short text that the hub reads out to each operator. The operator compares it with
-// the code of the received request. If somebody has changed a key or a node, the codes differ.
+// Code returns a short fingerprint of the request. The hub reads it out to each operator, who
+// compares it to detect tampering.
 func (r *Rescue) Code() (string, error) {
 	message, err := r.consentBytes()
 	if err != nil {
@@ -171,23 +172,23 @@ func (r *Rescue) Code() (string, error) {
 	return strings.Join(groups, " "), nil
 }
 
-// Agree signs the request for a node, with the node's log key.
+// Agree signs the request on behalf of a node, using the node's log key.
 func (r *Rescue) Agree(node string, network risk.Hash, key ed25519.PrivateKey) error {
-	at := slices.IndexFunc(r.Nodes, func(n RescueNode) bool { return n.ID == node })
+	index := slices.IndexFunc(r.Nodes, func(n RescueNode) bool { return n.ID == node })
 	message, err := r.consentBytes()
 	switch {
 	case err != nil:
 		return err
 	case r.Network != network.String():
 		return fmt.Errorf("network: the request is of network %s, and this node is in %s", r.Network, network)
-	case at < 0:
+	case index < 0:
 		return errors.New("this node has no vote in the network; the others sign")
-	case r.Nodes[at].Spared:
+	case r.Nodes[index].Spared:
 		return errors.New("this node belongs to the hub; only the nodes of members sign")
 	case wallclock.Now().After(r.Until):
 		return fmt.Errorf("until: the request ended on %s; have the hub make it again", r.Until.Format(time.RFC3339))
 	}
-	r.Nodes[at].Signature = ed25519.Sign(key, message)
+	r.Nodes[index].Signature = ed25519.Sign(key, message)
 	return nil
 }
 
@@ -234,13 +235,13 @@ func (r *Rescue) Done(ctx context.Context, c *Client) (bool, error) {
 	}), err
 }
 
-// Send activates the new keys. It signs with as many of them as the threshold demands.
+// Send activates the new keys, signing with as many of them as the threshold requires.
 func (r *Rescue) Send(ctx context.Context, c *Client, keys []ed25519.PrivateKey) (*apiv1.Receipt, error) {
 	return r.signAndSend(ctx, c, keys, nil)
 }
 
-// Draft signs with the keys of one person, and makes a draft for the holders of the other new keys. If it succeeds,
-// the error is a [DraftedError].
+// Draft is like Send, but creates a draft for the holders of the other new keys to cosign. On
+// success it returns a [DraftedError].
 func (r *Rescue) Draft(ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners ...risk.ID) error {
 	_, err := r.signAndSend(ctx, c, keys, cosigners)
 	return err
@@ -250,7 +251,7 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	if missing := r.Missing(); len(missing) > 0 {
 		return nil, fmt.Errorf("not signed yet by %s", strings.Join(missing, ", "))
 	}
-	p, err := r.command()
+	params, err := r.command()
 	if err != nil {
 		return nil, err
 	}
@@ -266,12 +267,12 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	if len(keys)+len(cosigners) < threshold {
 		return nil, fmt.Errorf("key: %d are given, and %d of the new keys must sign; if other persons have them, add --draft FILE", len(keys), threshold)
 	}
-	a := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
+	author := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
 	if len(cosigners) > 0 {
-		a = a.Drafting(cosigners...)
+		author = author.Drafting(cosigners...)
 	}
-	if a.Outbox, err = c.outbox(); err != nil {
+	if author.Outbox, err = c.outbox(); err != nil {
 		return nil, err
 	}
-	return a.Do(ctx, p, nil, nil)
+	return author.Do(ctx, params, nil, nil)
 }

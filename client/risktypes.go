@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A number such as 04 means one risk type in the table for merchants, and another in the table for
-// persons; see [risk.ParseRiskType]. The import reads a number as a merchant's type, unless the
-// user has chosen a table. If a list names only persons, this is probably wrong, so the import asks
-// the user.
+// There are two tables of risk types, one for merchants and one for persons, and a number such as
+// 04 has a different meaning in each; see [risk.ParseRiskType]. The merchant table is the default.
+// For a list that contains only persons, the default is probably wrong, so the import asks the
+// user.
 
-// AmbiguousTypeError means that a risk type was given as a number, and the user has not chosen the
-// table for merchants or for persons.
+// AmbiguousTypeError means that a numeric risk type could refer to either table, and the user has
+// not chosen one.
 type AmbiguousTypeError struct{ Code uint16 }
 
 func (e *AmbiguousTypeError) Error() string {
@@ -33,8 +33,7 @@ func (e *AmbiguousTypeError) Chinese() string {
 	return fmt.Sprintf("风险类型编号 %02d 在商户风险类型中为“%s”，在个人风险类型中为“%s”，请说明适用哪一种", e.Code, merchant.Chinese, person.Chinese)
 }
 
-// personKinds are kinds of identifiers that name persons or their means of payment. merchantKinds
-// are kinds that name payees.
+// The identifier kinds that usually belong to persons, and to merchants.
 const (
 	personKinds = risk.KindSet(1<<risk.KindPerson | 1<<risk.KindCard | 1<<risk.KindPhone | 1<<risk.KindAccount |
 		1<<risk.KindEmail | 1<<risk.KindWallet)
@@ -47,8 +46,7 @@ func AreKindsOfPersons(kinds ...risk.Kind) bool {
 	return slices.ContainsFunc(kinds, personKinds.Has) && !slices.ContainsFunc(kinds, merchantKinds.Has)
 }
 
-// setRiskType reads a risk type by its name or its number. The field CodeTable decides whether a
-// number is a merchant's or a person's type.
+// setRiskType parses a risk type by name or number. Numbers are looked up in r.CodeTable.
 func (r *Report) setRiskType(text string) error {
 	parsed, err := risk.ParseRiskType(text, r.CodeTable)
 	if err != nil {
@@ -60,17 +58,16 @@ func (r *Report) setRiskType(text string) error {
 	return nil
 }
 
-// setRole reads the role that the listed person has in the reported crime: suspect, victim or linked.
+// setRole parses the listed person's role in the crime: suspect, victim or linked.
 func (r *Report) setRole(text string) error {
 	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParsePart)
 	r.hasRole = r.hasRole || err == nil
 	return err
 }
 
-// AmbiguousType returns an error if the risk type was given as a number, the user has not chosen a table,
-// and the report names only persons. The number was then read as a merchant's type, but may be a
-// person's type. The parameter kinds has the kinds of identifiers in the list. If it is empty,
-// AmbiguousType uses the kinds of the report's own identifiers.
+// AmbiguousType returns an error if a numeric risk type was read from the merchant table by
+// default, although all the identifiers belong to persons. kinds are the identifier kinds in the
+// list, and default to the report's own.
 func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	if len(kinds) == 0 {
 		kinds = append(kinds, r.Kind)
@@ -84,8 +81,8 @@ func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	return nil
 }
 
-// protectVictim sets the role victim if the risk type is for victims. It also limits the action to
-// [risk.StepUp], so that no payment of a victim is refused.
+// protectVictim handles risk types that describe victims. It sets the role to victim and caps the
+// action at [risk.StepUp], so that a victim's payments are never refused.
 func (r *Report) protectVictim(body *risk.ListingBody) error {
 	if !risk.IsVictimType(r.Item.Code) {
 		return nil
@@ -100,16 +97,16 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	return nil
 }
 
-// typeCheck has the data to decide whether the risk types of a list are for merchants or for persons.
+// typeCheck is the state for choosing an import's risk type table.
 type typeCheck struct {
-	protocol uint32 // protocol of the network; zero if unknown
+	protocol uint32 // the network's protocol; zero if unknown
 	kinds    []risk.Kind
-	// askError is the error of AskCodeTable, if the user has not chosen a table.
+	// askError is the error that AskCodeTable returned, if any.
 	askError error
 }
 
-// askTypesEarly asks the user for the table of risk types, if one of the first rows needs it. So the question comes
-// before the import sends its first command.
+// askTypesEarly scans the first rows, so that the user is asked for a table before anything is
+// sent.
 func (run *importRun) askTypesEarly(rows *RowReader) error {
 	if run.types.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
 		return nil
@@ -123,7 +120,7 @@ func (run *importRun) askTypesEarly(rows *RowReader) error {
 		if _, err := report.setFields(rows.Columns, row.Cells); err != nil {
 			continue // the import rejects the row later
 		}
-		_ = run.askForTable(&report) // an error that is only about this row is reported later
+		_ = run.askForTable(&report) // errors specific to this row are reported later
 		if run.types.askError != nil {
 			return run.types.askError
 		}
@@ -131,14 +128,14 @@ func (run *importRun) askTypesEarly(rows *RowReader) error {
 	return nil
 }
 
-// askForTable asks the user whether the risk type numbers of a list are for merchants or for
-// persons, if that is unknown. The answer applies to the whole list.
+// askForTable asks the user to choose a table if the report's risk type is ambiguous. The answer
+// applies to the whole list.
 func (run *importRun) askForTable(r *Report) error {
-	unsure := r.AmbiguousType(run.types.kinds...)
-	if unsure == nil || run.AskCodeTable == nil || run.types.askError != nil {
+	ambiguity := r.AmbiguousType(run.types.kinds...)
+	if ambiguity == nil || run.AskCodeTable == nil || run.types.askError != nil {
 		return run.types.askError
 	}
-	table, err := run.AskCodeTable(unsure)
+	table, err := run.AskCodeTable(ambiguity)
 	if err == nil {
 		err = run.Template.useTable(table)
 	}
@@ -146,8 +143,7 @@ func (run *importRun) askForTable(r *Report) error {
 	return cmp.Or(err, r.useTable(table))
 }
 
-// useTable sets the table of risk type numbers, and reads the number of the report again with this
-// table.
+// useTable selects a table and reparses the report's risk type with it.
 func (r *Report) useTable(table risk.CodeTable) error {
 	if r.CodeTable = table; r.unsureType == "" {
 		return nil
@@ -155,8 +151,8 @@ func (r *Report) useTable(table risk.CodeTable) error {
 	return r.setRiskType(r.unsureType)
 }
 
-// validateType refuses a type that the network does not know yet. It also counts the records whose number may
-// be a person's type.
+// validateType rejects a risk type that the network does not support yet, and counts ambiguous
+// ones.
 func (run *importRun) validateType(r *Report) error {
 	if err := needsProtocol(r.Item.Code, run.types.protocol); err != nil {
 		return err
@@ -171,8 +167,8 @@ func (run *importRun) validateType(r *Report) error {
 	return nil
 }
 
-// needsProtocol returns an error if a risk type is for persons, and the protocol of the network
-// does not have such types yet.
+// needsProtocol returns an error if code is a person risk type and the protocol predates those
+// types.
 func needsProtocol(code uint16, protocol uint32) error {
 	if code <= risk.PersonCodeOffset || protocol == 0 || protocol >= risk.ProtocolOfPersonTypes {
 		return nil
@@ -186,21 +182,20 @@ func needsProtocol(code uint16, protocol uint32) error {
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
-// claimOtherTable corrects an earlier import of the same list that has read the numbers as merchants' types. A claim
-// is the kind, list, code and origin of a listing. claimOtherTable adds the claims of the wrong listings to the
-// claims of the file, so that [Importer.Sync] ends these listings.
-func (run *importRun) claimOtherTable(kind risk.Kind, it *risk.Item) {
-	if run.Template.CodeTable != risk.PersonTable || it.Code <= risk.PersonCodeOffset || it.Origin.Ref.IsZero() {
+// claimOtherTable lets [Importer.Sync] clean up after an earlier import that wrongly used the
+// merchant table. Sync lifts only listings whose kind, list, code and origin occur in the file, so
+// the merchant version of the item's code is added to that set.
+func (run *importRun) claimOtherTable(kind risk.Kind, item *risk.Item) {
+	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
 	}
-	other := *it
+	other := *item
 	other.Code -= risk.PersonCodeOffset
 	run.subjects.claimNumber(claimOf(kind, &other))
 }
 
-// isListedForPerson reports whether the file lists a subject under the person's type that has the
-// same number as the merchant's type in c. The listing under the merchant's type is then an error
-// of an earlier import.
+// isListedForPerson reports whether the file lists the subject under the person version of c's
+// merchant code. If so, the existing listing came from an import with the wrong table.
 func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {
 	if run.Template.CodeTable != risk.PersonTable || c.code >= risk.PersonCodeOffset {
 		return false

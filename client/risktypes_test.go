@@ -13,7 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// importTyped imports a table with its own risk codes, and returns the current listings as "KIND CODE ROLE ADVICE".
+// importTyped imports a table with risk codes, and returns the current listings as "KIND CODE ROLE
+// ADVICE".
 func importTyped(t *testing.T, network *fakeNetwork, table risk.CodeTable, answer string, text string, set ...string) (importOutcome, []string) {
 	t.Helper()
 	report := client.NewReport(0, time.Now())
@@ -28,14 +29,14 @@ func importTyped(t *testing.T, network *fakeNetwork, table risk.CodeTable, answe
 		t.Fatal(err)
 	}
 	var got importOutcome
-	questions := 0
+	prompts := 0
 	im := client.Importer{Template: report, Keys: testKeyring(t, 1), To: network.author(), Cases: true, Reject: func(r client.Reject) error {
 		got.rejects = append(got.rejects, r)
 		return nil
 	}}
 	if answer != "" {
 		im.AskCodeTable = func(e *client.AmbiguousTypeError) (risk.CodeTable, error) {
-			if questions++; questions > 1 {
+			if prompts++; prompts > 1 {
 				t.Errorf("the user is asked a second time: %v", e)
 			}
 			if answer == "nothing" {
@@ -65,14 +66,14 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 	const card = "6222021234567890128"
 	for name, c := range map[string]struct {
 		table     risk.CodeTable
-		answer    string // answer of the user; "nothing" means no answer
+		answer    string // the user's choice; "nothing" means no answer
 		text      string
 		fields    []string
 		listings  string
-		wantError string // question to the user, or reason of a reject
-		unsure    int    // number of records that are counted as unsure
+		wantError string // expected import error or reject reason
+		unsure    int    // expected number of ambiguous records
 	}{
-		"nobody can be asked": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", unsure: 1},
+		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", unsure: 1},
 		"the user does not answer": {answer: "nothing", text: "card,code\n" + card + ",04\n",
 			wantError: "04 is Selling stolen goods or helping to move illicit money (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
 		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "say which types are meant"},
@@ -95,20 +96,20 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		"the type of a victim with the role suspect": {table: risk.PersonTable, text: "card,code,role\n" + card + ",04,suspect\n", wantError: "role: is suspect, but risk type 1004 is one of victims"},
 	} {
 		got, listings := importTyped(t, newNetwork(t), c.table, c.answer, c.text, c.fields...)
-		fault, chinese := "", ""
+		errText, chinese := "", ""
 		if got.err != nil {
-			fault, chinese = got.err.Error(), bilingual.Chinese(got.err)
+			errText, chinese = got.err.Error(), bilingual.Chinese(got.err)
 		} else if len(got.rejects) > 0 {
-			fault, chinese = got.rejects[0].Reason, got.rejects[0].InChinese
+			errText, chinese = got.rejects[0].Reason, got.rejects[0].InChinese
 		}
-		if strings.Join(listings, ", ") != c.listings || c.wantError == "" != (fault == "") || !strings.Contains(fault, c.wantError) {
-			t.Errorf("%s: %q, %q; want %q, %q", name, listings, fault, c.listings, c.wantError)
+		if strings.Join(listings, ", ") != c.listings || c.wantError == "" != (errText == "") || !strings.Contains(errText, c.wantError) {
+			t.Errorf("%s: %q, %q; want %q, %q", name, listings, errText, c.listings, c.wantError)
 		}
 		if hasNoAnswer := c.answer == "nothing" && c.wantError != ""; hasNoAnswer != (got.err != nil) {
 			t.Errorf("%s: the import ended with %v", name, got.err)
 		}
-		if fault != "" && chinese == "" {
-			t.Errorf("%s: the error %q has no Chinese text", name, fault)
+		if errText != "" && chinese == "" {
+			t.Errorf("%s: the error %q has no Chinese text", name, errText)
 		}
 		unsure := 0
 		if got.Unsure != nil {
@@ -120,8 +121,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 	}
 }
 
-// If a list was imported with the wrong table of risk types, an import with --sync corrects it: it ends the wrong
-// listings.
+// Reimporting with the right table and --sync ends the listings from the wrong table.
 func TestSyncEndsListingsOfOtherRiskTable(t *testing.T) {
 	network := newNetwork(t)
 	for _, c := range []struct {

@@ -9,16 +9,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Spreadsheets keep fifteen digits of a number and replace the other digits by zeros. The result is
-// another number, perhaps the card number of another person. But a real number can also end in
-// zeros. So the import examines the first rows of a list together: if they also have long numbers
-// without such zeros, the list was probably not rounded.
+// Spreadsheets keep 15 digits of a number and replace the rest with zeros. The result may be
+// someone else's card number. But real numbers can end in zeros too, so the import looks at the
+// first rows as a whole. If other long numbers are intact, the file was probably not rounded.
 
 // sheetDigits is the number of digits that a spreadsheet keeps.
 const sheetDigits = 15
 
-// manyRounded is the number of rounded numbers from which on the import refuses the whole list.
-const manyRounded = 10
+// minRoundedToRefuse is how many rounded numbers it takes to reject a whole file.
+const minRoundedToRefuse = 10
 
 var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表格软件舍入，请将该列设为文本后重新导出；如确为真实号码，请使用 --exact",
 	"ends in zeros behind its 15th digit, as spreadsheets round numbers; export the list again with the column as text, or say --exact if its numbers are real")
@@ -27,12 +26,11 @@ var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表�
 var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
 	1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<risk.KindStore | 1<<risk.KindDevice | 1<<risk.KindMiniProgram | 1<<risk.KindWallet)
 
-var removeGaps = strings.NewReplacer(" ", "", "-", "")
+var stripSeparators = strings.NewReplacer(" ", "", "-", "")
 
-// countZeros examines the number at the end of an identifier. The result length is the number of
-// its digits. The result zeros is the number of digits after the 15th, if all of these are zeros,
-// and otherwise 0. The result isRound is true if the four digits before them are zeros, too. Then
-// the number was probably issued with these zeros.
+// countZeros examines the number at the end of an identifier. zeros is the count of digits after
+// the 15th if they are all zero, and 0 otherwise. isRound reports whether digits 12 to 15 are zero
+// too, which suggests that the number was issued that way.
 func countZeros(value string) (length, zeros int, isRound bool) {
 	number := value[strings.LastIndexAny(value, "/:")+1:]
 	if len(number) <= sheetDigits || strings.Trim(number, "0123456789") != "" {
@@ -44,8 +42,8 @@ func countZeros(value string) (length, zeros int, isRound bool) {
 	return len(number), len(number) - sheetDigits, strings.HasSuffix(number[:sheetDigits], "0000")
 }
 
-// refuseRounded refuses a number that a spreadsheet has rounded. It accepts a single zero at the end if other long
-// numbers of the list are not rounded.
+// refuseRounded rejects a number that appears to be rounded. A single trailing zero is accepted if
+// the file has other long numbers that are intact.
 func (run *importRun) refuseRounded(s token.Subject) error {
 	if run.Exact || !roundedKinds.Has(s.Kind) {
 		return nil
@@ -57,8 +55,8 @@ func (run *importRun) refuseRounded(s token.Subject) error {
 	return listfile.AddFieldName(s.Kind.String(), errRounded)
 }
 
-// refuseRoundedFile returns an error if at least half of the long numbers in the first rows seem to
-// be rounded. It accepts a file with fewer than manyRounded such numbers.
+// refuseRoundedFile returns an error if, in the first rows, at least minRoundedToRefuse long
+// numbers and at least half of them appear to be rounded.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	longNumbers, rounded := 0, 0
 	for _, row := range rows.Ahead() {
@@ -66,7 +64,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 			if row.Fault != "" || !run.mayBeRounded(c) {
 				continue
 			}
-			switch length, zeros, _ := countZeros(removeGaps.Replace(row.Cells[i])); {
+			switch length, zeros, _ := countZeros(stripSeparators.Replace(row.Cells[i])); {
 			case zeros > 0:
 				longNumbers, rounded = longNumbers+1, rounded+1
 			case length > sheetDigits:
@@ -75,7 +73,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 		}
 	}
 	run.hasExactNumbers = longNumbers > rounded
-	if run.Exact || rounded < manyRounded || 2*rounded < longNumbers {
+	if run.Exact || rounded < minRoundedToRefuse || 2*rounded < longNumbers {
 		return nil
 	}
 	return bilingual.Errorf("文件：前 %[2]d 个长号码中有 %[1]d 个第 15 位之后均为零，可能已被表格软件舍入。如确为真实号码，请使用 --exact；否则请将该列设为文本后重新导出",

@@ -11,8 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// dryRun reads a list of one kind without sending it, and returns the result, the rejected records and the
-// error.
+// dryRun imports a list without sending anything.
 func dryRun(t *testing.T, kind risk.Kind, isExact bool, list string) (client.ImportResult, []client.Reject, error) {
 	t.Helper()
 	now := time.Now()

@@ -36,7 +36,7 @@ func (r fakeRegistry) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.
 	return out, err
 }
 
-// hookedNetwork is a network that calls a function before it applies the next command.
+// hookedNetwork runs a hook once, just before the next command.
 type hookedNetwork struct {
 	*fakeNetwork
 	before func()
@@ -78,28 +78,28 @@ func TestReplaceRulesKeepsNewerRuleSet(t *testing.T) {
 		}
 	}
 	activate := func(version uint32) {
-		colleague.Lifetime += time.Second // two equal commands within a millisecond would count as one
+		colleague.Lifetime += time.Second // avoid deduplication of identical commands
 		if _, err := client.ActivateRules(t.Context(), colleague, version); err != nil {
 			t.Error(err)
 		}
 	}
 	activate(1)
-	for _, moment := range []string{"after the client has read the active rule set", "before the client reads the active rule set"} {
-		to := &hookedNetwork{fakeNetwork: network}
+	for _, when := range []string{"after the client has read the active rule set", "before the client reads the active rule set"} {
+		hooked := &hookedNetwork{fakeNetwork: network}
 		author := network.author()
-		author.To = to
-		if moment == "before the client reads the active rule set" {
+		author.To = hooked
+		if when == "before the client reads the active rule set" {
 			activate(1)
 			activate(2)
 		} else {
-			to.before = func() { activate(2) }
+			hooked.before = func() { activate(2) }
 		}
 		err := c.ReplaceRules(t.Context(), author, 3, 1)
 		if err == nil || !strings.Contains(err.Error(), "rule set 2 was put in force in place of 1 meanwhile") {
-			t.Errorf("%s: %v", moment, err)
+			t.Errorf("%s: %v", when, err)
 		}
 		if sets, err := c.RuleSets(t.Context()); err != nil || sets.Active != 2 {
-			t.Errorf("%s: rule set %d is in force (%v), want 2", moment, sets.GetActive(), err)
+			t.Errorf("%s: rule set %d is in force (%v), want 2", when, sets.GetActive(), err)
 		}
 	}
 	if err := c.ReplaceRules(t.Context(), colleague, 3, 2); err != nil {

@@ -17,41 +17,40 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// trialsDomain is the prefix of the bytes that the hub signs in a question to the members' nodes. Because of the
-// prefix, the signature is not valid for a command.
+// trialsDomain prefixes the hub's signed queries to members, so that their signatures cannot be
+// reused for commands.
 const trialsDomain = "risknet/v1 trials\x00"
 
 const (
-	// trialSeconds is the time limit for a trial at a node, unless the caller sets a shorter limit.
+	// trialSeconds is the default and maximum time limit for a trial.
 	trialSeconds = 600
-	// trialSlack is the additional time for the calls between nodes.
+	// trialSlack allows for the calls between nodes.
 	trialSlack = 15 * time.Second
 )
 
-// TryRules computes the answers that a rule set would have given to the payments that the
-// institution's nodes have recorded. The request has the source of the rule set, the time of the
-// payments, and a time limit in seconds.
+// TryRules runs a trial: it replays the payments recorded by our nodes against a rule set. The
+// request contains the rule source, the time range and a time limit.
 func (c *Client) TryRules(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	return callTrial(ctx, c, in.Seconds, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.TrialResult, error) {
 		return node.TryRules(ctx, in)
 	})
 }
 
-// CountHits counts for each active rule the payments of the institution that it has matched.
+// CountHits counts how many of our payments each active rule matched.
 func (c *Client) CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	return callTrial(ctx, c, in.Seconds, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.HitsResult, error) {
 		return node.CountHits(ctx, in)
 	})
 }
 
-// TryRulesAtMembers tries a rule set for the hub with the payments that the nodes of all members
-// have recorded. The members return only counts. The key is one of the hub's signing keys.
+// TryRulesAtMembers lets the hub run a trial on all members' payments. Members return only counts.
+// key is one of the hub's signing keys.
 func (c *Client) TryRulesAtMembers(ctx context.Context, key ed25519.PrivateKey, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	out, err := c.askMembers(ctx, key, in.Seconds, &apiv1.HubCall{Try: in})
 	return out.GetTrial(), err
 }
 
-// CountHitsAtMembers counts hits for the hub at the nodes of all members; see [Client.TryRulesAtMembers].
+// CountHitsAtMembers lets the hub count rule hits at all members; see [Client.TryRulesAtMembers].
 func (c *Client) CountHitsAtMembers(ctx context.Context, key ed25519.PrivateKey, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	out, err := c.askMembers(ctx, key, in.Seconds, &apiv1.HubCall{Hits: in})
 	return out.GetHits(), err
@@ -74,8 +73,7 @@ func (c *Client) askMembers(ctx context.Context, key ed25519.PrivateKey, seconds
 	})
 }
 
-// HubQuestions returns the questions that the hub has asked the institution's nodes about its
-// payments, with their answers. The newest question comes first.
+// HubQuestions returns the hub's queries about our payments, with our nodes' answers, newest first.
 func (c *Client) HubQuestions(ctx context.Context, limit uint32) (*apiv1.ListQuestionsResponse, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: limit})
@@ -83,30 +81,30 @@ func (c *Client) HubQuestions(ctx context.Context, limit uint32) (*apiv1.ListQue
 	return out, explainTrials(err)
 }
 
-// callTrial calls one node. It calls another node only if the first node cannot be reached, because a trial can take
-// minutes and must not run twice.
+// callTrial runs call on one node. It fails over only if the node is unreachable, because a trial
+// can take minutes and must not run twice.
 func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call func(context.Context, apiv1.TrialsClient) (Out, error)) (out Out, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(min(cmp.Or(seconds, trialSeconds), trialSeconds))*time.Second+trialSlack)
 	defer cancel()
 	var firstErr error
 	var refusing refusingNodes
-	for tries := 1; ; tries++ {
-		attempted, err := c.try(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+	for attempt := 1; ; attempt++ {
+		conn, err := c.try(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			out, err = call(ctx, apiv1.NewTrialsClient(conn))
 			return err
 		})
 		if firstErr != nil && status.Code(err) == codes.PermissionDenied {
-			return out, firstErr // a foreign node refuses trials; its error does not help
+			return out, firstErr // the fallback node belongs to another institution
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
-		firstErr = cmp.Or(firstErr, explainTrials(explain(attempted.address, err)))
-		if err == nil || isTimeout || !retryable(err) || refusing.addFailed(attempted, err) || ctx.Err() != nil || tries == 3 || !pause(ctx, firstWait) {
-			return out, explainTrials(explain(attempted.address, err))
+		firstErr = cmp.Or(firstErr, explainTrials(explain(conn.address, err)))
+		if err == nil || isTimeout || !retryable(err) || refusing.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, firstWait) {
+			return out, explainTrials(explain(conn.address, err))
 		}
 	}
 }
 
-// explainTrials explains the errors of older nodes, which cannot try rule sets, or cannot try
+// explainTrials rewords errors from older nodes that do not support trials of rule sets or
 // policies.
 func explainTrials(err error) error {
 	call, ok := errors.AsType[*CallError](err)
@@ -119,8 +117,8 @@ func explainTrials(err error) error {
 	return err
 }
 
-// AskTrial tries a rule set at the institution's own nodes. For the hub, it tries the rule set at
-// the nodes of the members. Each member answers the hub only a limited number of times a day.
+// AskTrial runs a trial on our own nodes or, for the hub, on the members' nodes. Members limit how
+// many hub queries they answer per day.
 func (c *Client) AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	key, err := c.hubKey(ctx)
 	switch {
@@ -144,7 +142,7 @@ func (c *Client) AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv
 	return c.CountHits(ctx, in)
 }
 
-// hubKey returns the key with which the hub signs its questions. It is nil for other institutions.
+// hubKey returns the hub's signing key, or nil if the profile is not the hub's.
 func (c *Client) hubKey(ctx context.Context) (ed25519.PrivateKey, error) {
 	network, err := c.Network(ctx)
 	if err != nil || network.Hub == "" || c.Profile().Reporter != network.Hub {

@@ -16,8 +16,7 @@ func (n *fakeNode) TryRules(context.Context, *apiv1.TryRulesRequest) (*apiv1.Tri
 	return &apiv1.TrialResult{}, n.tries
 }
 
-// If a trial fails, the caller gets the error of the institution's own node, and not the refusal of another
-// institution's node.
+// A failed trial returns our own node's error, not the refusal from the fallback node.
 func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		ownError error

@@ -18,19 +18,18 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// AddSealingKey makes a sealing key in a new file beside the profile, and puts the file first in
+// AddSealingKey generates an encryption key in a new file next to the profile, and prepends it to
 // the profile's sealing_keys. It returns the command that publishes the key.
 //
-// The parameter published is the public key that the network has now, if any. If the first key of
-// the profile has another public key, it was never published, because an earlier command has
-// failed. AddSealingKey then makes no new key, and returns the command for this key.
-func (p *Profile) AddSealingKey(profile string, published []byte) (file string, set *risk.SetSealingKey, err error) {
+// published is the public key currently on the network, if any. If the profile's first key differs
+// from it, an earlier attempt failed before publishing. That key is then reused.
+func (p *Profile) AddSealingKey(profilePath string, published []byte) (file string, command *risk.SetSealingKey, err error) {
 	if len(p.SealingKeys) > 0 {
 		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, published) {
 			return p.SealingKeys[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil
 		}
 	}
-	base := strings.TrimSuffix(profile, filepath.Ext(profile))
+	base := strings.TrimSuffix(profilePath, filepath.Ext(profilePath))
 	file = base + ".seal"
 	for i := 2; fileExists(file); i++ {
 		file = fmt.Sprintf("%s-%d.seal", base, i)
@@ -39,7 +38,7 @@ func (p *Profile) AddSealingKey(profile string, published []byte) (file string, 
 	if err != nil {
 		return "", nil, fmt.Errorf("sealing key: %w", err)
 	}
-	if err := addKeyToProfile(profile, filepath.Base(file)); err != nil {
+	if err := addKeyToProfile(profilePath, filepath.Base(file)); err != nil {
 		return "", nil, errors.Join(err, os.Remove(file))
 	}
 	p.SealingKeys = append([]string{file}, p.SealingKeys...)
@@ -63,14 +62,14 @@ func publicSealingKey(file string) ([]byte, error) {
 	return sealed.Public(block.Bytes)
 }
 
-// addKeyToProfile puts the name of a file first in the sealing_keys of a profile. If the program
-// crashes before the end, the profile is unchanged, and the new key is not used anywhere.
-func addKeyToProfile(profile, key string) error {
-	profile, err := filepath.EvalSymlinks(profile)
+// addKeyToProfile prepends a file name to a profile's sealing_keys. The profile is replaced
+// atomically.
+func addKeyToProfile(path, key string) error {
+	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
-	text, err := os.ReadFile(profile)
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
@@ -78,9 +77,9 @@ func addKeyToProfile(profile, key string) error {
 	if err != nil {
 		return err
 	}
-	info, err := os.Stat(profile)
+	info, err := os.Stat(path)
 	if err == nil {
-		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(profile, changed)
+		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, changed)
 	}
 	if err != nil {
 		return fmt.Errorf("profile: cannot be written, so no sealing key was made: %w", err)
@@ -88,15 +87,14 @@ func addKeyToProfile(profile, key string) error {
 	return nil
 }
 
-// The two forms in which a profile can have its sealing keys: all on one line, or each on a line of
-// its own.
+// The two YAML forms of sealing_keys: a flow sequence and a block sequence.
 var (
 	keysOnOneLine  = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*\[[ \t]*`)
 	keysOnOwnLines = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*(?:#.*)?\r?\n(?:[ \t]*(?:#.*)?\r?\n)*([ \t]*-[ \t]+)`)
 )
 
-// withSealingKey returns the text of a profile with one more sealing key. It decodes the new text,
-// and returns an error if anything else has changed.
+// withSealingKey edits the profile text to add a key, preserving comments. It reparses the result
+// and returns an error if anything else changed.
 func withSealingKey(text []byte, key string) ([]byte, error) {
 	before, after := &Profile{}, &Profile{}
 	if err := settings.Decode(text, before); err != nil {
@@ -107,13 +105,13 @@ func withSealingKey(text []byte, key string) ([]byte, error) {
 		lineEnd = "\r\n"
 	}
 	var out []byte
-	if at := keysOnOneLine.FindIndex(text); at != nil {
+	if match := keysOnOneLine.FindIndex(text); match != nil {
 		if len(before.SealingKeys) > 0 {
 			name += ", "
 		}
-		out = slices.Concat(text[:at[1]], []byte(name), text[at[1]:])
-	} else if at := keysOnOwnLines.FindSubmatchIndex(text); at != nil {
-		out = slices.Concat(text[:at[2]], text[at[2]:at[3]], []byte(name+lineEnd), text[at[2]:])
+		out = slices.Concat(text[:match[1]], []byte(name), text[match[1]:])
+	} else if match := keysOnOwnLines.FindSubmatchIndex(text); match != nil {
+		out = slices.Concat(text[:match[2]], text[match[2]:match[3]], []byte(name+lineEnd), text[match[2]:])
 	} else {
 		out = slices.Clone(text)
 		if len(out) > 0 && out[len(out)-1] != '\n' {

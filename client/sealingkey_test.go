@@ -62,7 +62,7 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 	}
 	other := &Profile{}
 	if _, _, err := other.AddSealingKey(file, nil); err == nil || fileExists(filepath.Join(dir, "acme-3.seal")) {
-		t.Errorf("%v: a key file is left that no profile names", err)
+		t.Errorf("%v: an orphaned key file was left behind", err)
 	}
 }
 

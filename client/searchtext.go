@@ -12,30 +12,29 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// SearchText is the text of a search with its possible meanings. A number, for example, can be an order
-// number or a phone number.
+// SearchText is a search query and its possible interpretations. A number, for example, could be an
+// order number or a phone number.
 type SearchText struct {
-	Text string // without quotes around it and invisible characters
-	// Order is the text as an order number. It is empty if the text cannot be one. If NeedsConfirmation is
-	// set, the text can also be a personal number. It must then not be sent to a node before the
-	// user has confirmed that it is an order number.
+	Text string // stripped of quotes and invisible characters
+	// Order is the text as an order number, or "" if it cannot be one. NeedsConfirmation means that
+	// it could also be a personal number. In that case, do not send it to a node until the user
+	// confirms that it is an order number.
 	Order             string
 	NeedsConfirmation bool
 	Listing           string // id of a listing, such as 12.7
-	Entry             string // number of an entry of the ledger
+	Entry             string // index of a ledger entry
 	ID                string // 32 hex digits: id of a decision, complaint or institution
-	Complaint         string // id of a complaint, if the text is the complaint's receipt
-	// Kinds are the kinds of identifiers that the text can be, the most likely kind first. IsIdentifier is set if the
-	// text is certainly an identifier of the first kind and no order number, such as the merchant 0102/4711.
+	Complaint         string // complaint ID, if the text is a receipt
+	// Kinds are the possible identifier kinds, most likely first. IsIdentifier means that the text
+	// is definitely an identifier rather than an order number, such as the merchant 0102/4711.
 	Kinds        []risk.Kind
 	IsIdentifier bool
 }
 
-// MaxSearchLines is the largest number of lines in one search.
+// MaxSearchLines is the maximum number of lines in one search.
 const MaxSearchLines = 10
 
-// ParseSearch parses the text that a person types or pastes into a search. Each line is searched
-// separately.
+// ParseSearch parses a search box's content. Each line is a separate query.
 func ParseSearch(text string) (list []SearchText, err error) {
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' || r == '\u2028' || r == '\u2029' }) {
 		line = cleanSearchLine(line)
@@ -45,13 +44,13 @@ func ParseSearch(text string) (list []SearchText, err error) {
 		if len(list) == MaxSearchLines {
 			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: has more than %d lines; look for fewer at once", MaxSearchLines)
 		}
-		sought, isNamed := parseAfterWord(line)
-		if !isNamed {
-			if sought, err = parseSearchLine(line); err != nil {
+		query, hasLabel := parseLabelled(line)
+		if !hasLabel {
+			if query, err = parseSearchLine(line); err != nil {
 				return nil, err
 			}
 		}
-		list = append(list, sought)
+		list = append(list, query)
 	}
 	if list == nil {
 		return nil, bilingual.Errorf("请输入编号、主体标识或机构名称", "q: is empty; type a number, an identifier or a name")
@@ -59,9 +58,8 @@ func ParseSearch(text string) (list []SearchText, err error) {
 	return list, nil
 }
 
-// SplitNumbers splits a text with several numbers into one search text for each number. It is needed
-// because a browser joins all lines that are pasted into its search field. It returns nothing if
-// the text is a single number, such as a phone number in groups.
+// SplitNumbers splits a query that contains several numbers, as happens when a browser joins pasted
+// lines. It returns nil for a single number, even one written in groups.
 func (s *SearchText) SplitNumbers() ([]SearchText, error) {
 	parts := strings.FieldsFunc(s.Text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",，;；、", r) })
 	isOneNumber, personalParts := true, 0
@@ -72,20 +70,20 @@ func (s *SearchText) SplitNumbers() ([]SearchText, error) {
 		isOneNumber = isOneNumber && isNumber(part) && len(part) <= longestGroup
 		personalParts += len(mask.Find(part))
 	}
-	if len(parts) < 2 || isOneNumber || len(mask.Find(s.Text)) > personalParts { // a group of a personal number is no personal number itself
+	if len(parts) < 2 || isOneNumber || len(mask.Find(s.Text)) > personalParts { // do not split a personal number into its groups
 		return nil, nil
 	}
 	return ParseSearch(strings.Join(parts, "\n"))
 }
 
-// longestGroup is the largest number of digits in a group of a long number.
+// longestGroup is the longest digit group in a formatted number.
 const longestGroup = 4
 
-// cleanSearchLine removes marks from a line in the same way as from the cell of a table. It also
-// removes punctuation from the end, in case the text was copied from a sentence.
+// cleanSearchLine normalises a line like a table cell. It also removes trailing punctuation, in
+// case the text was copied from a sentence.
 func cleanSearchLine(line string) string {
 	for {
-		cleaned := strings.TrimRight(listfile.NormaliseText(line), ".,;:!?…、 ") // of the Chinese marks, only 。 is not folded to ASCII
+		cleaned := strings.TrimRight(listfile.NormaliseText(line), ".,;:!?…、 ") // normalisation folded all marks but 。 to ASCII
 		if cleaned = strings.TrimSuffix(cleaned, "。"); cleaned == line {
 			return cleaned
 		}
@@ -118,8 +116,8 @@ func parseSearchLine(text string) (s SearchText, err error) {
 	return s, nil
 }
 
-// withoutGroups removes the separators of an order number that was pasted in groups of digits. Other
-// texts stay as they are.
+// withoutGroups removes the separators from a number written in groups. Any other text is
+// unchanged.
 func withoutGroups(text string) string {
 	if digits := strings.Map(dropGroupSeparator, text); isNumber(digits) {
 		return digits
@@ -136,25 +134,25 @@ func dropGroupSeparator(r rune) rune {
 	return r
 }
 
-// findKinds finds the kinds of identifiers that the text can be.
+// findKinds sets s.Kinds and s.IsIdentifier.
 func (s *SearchText) findKinds() {
 	for _, kind := range risk.AllKinds() {
 		_, err := token.Normalise(kind, s.Text)
-		if err == nil && (kind != risk.KindDomain || strings.Contains(s.Text, ".")) { // T-1 has the form of a domain, too
+		if err == nil && (kind != risk.KindDomain || strings.Contains(s.Text, ".")) { // T-1 would be a valid domain too
 			s.Kinds = append(s.Kinds, kind)
 		}
 	}
-	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // 0102/990123 has the form of a wallet, but no operator has a number as its name
+	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // wallet operators have names, not numbers
 		s.Kinds = slices.DeleteFunc(s.Kinds, func(k risk.Kind) bool { return k == risk.KindWallet })
 	}
 	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return vagueness(a) - vagueness(b) })
 	s.IsIdentifier = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 && strings.ContainsAny(s.Text, "/@:+.")
 }
 
-// vagueness returns a higher number for a kind that accepts more texts.
+// vagueness ranks a kind by how permissive its format is, from 0 (strict) to 2 (almost any text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
-	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // name/San Zhang has the form of these kinds, too
+	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // these also accept name/San Zhang
 		return 1
 	case risk.KindDevice, risk.KindMiniProgram:
 		return 2

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// possibleMeanings returns the possible meanings of a text: first the numbers and ids, then the
-// kinds of identifiers.
+// possibleMeanings formats the interpretations of a query: numbers and IDs first, then identifier
+// kinds.
 func possibleMeanings(s client.SearchText) string {
 	var parts []string
 	for _, part := range []struct{ name, value string }{{"listing", s.Listing}, {"entry", s.Entry}, {"id", s.ID}, {"order", s.Order}} {
@@ -71,7 +71,7 @@ func TestSearchTextHasPossibleMeanings(t *testing.T) {
 		"Zhang San":                        "device, mini_program",
 	} {
 		if list, err := client.ParseSearch(text); err != nil || len(list) != 1 || possibleMeanings(list[0]) != want {
-			t.Errorf("%s can be %v (%v), want %s", text, list, err, want)
+			t.Errorf("%s: got %v (%v), want %s", text, list, err, want)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func TestLineWithSeveralNumbersIsSplit(t *testing.T) {
 	}
 }
 
-// People write a receipt in groups, in capitals or with wide characters.
+// People write receipts in groups, in upper case or with full-width characters.
 func TestReceiptIsRecognisedInAnyForm(t *testing.T) {
 	id, err := client.ParseReceipt("0193f0e2a1b2deadbeef000000000007")
 	for _, text := range []string{"0193F0E2-A1B2DEAD-BEEF0000-00000007", "０193f0e2 a1b2dead beef0000 00000007."} {

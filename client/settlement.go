@@ -16,18 +16,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Settled reads settlement files, which have the payments of a month, for the report of that month.
+// Settled accumulates the payments in settlement files for a monthly report.
 type Settled struct {
 	Amounts  Amounts
-	Currency string // currency of rows that name none
-	Rail     string // clearing network of rows that name none
-	// Several is set if several files are read. Each payment then needs its number. Otherwise a payment that is
-	// in two files would count twice.
+	Currency string // default for rows without a currency
+	Rail     string // default clearing network, such as "unionpay"
+	// Several is set when more than one file is read. Every payment must then have a number, so
+	// that duplicates across files can be detected.
 	Several  bool
 	Book     figures.Book
 	Read     int
-	Declined int // number of payments that were not made; they do not count
-	Refunds  int // number of rows with refunds; they do not count
+	Declined int // skipped payments that did not go through
+	Refunds  int // skipped refund rows
 	// Reject is called for each row that cannot be used.
 	Reject func(line int, err error)
 
@@ -36,7 +36,7 @@ type Settled struct {
 
 var railField = listfile.Field{Name: "rail", Titles: "清算渠道 清算机构 clearing"}
 
-// settledTable has the columns of a settlement file.
+// settledTable lists the columns of a settlement file.
 var settledTable = append([]listfile.Field{
 	{Name: "transaction_id"}, {Name: "transaction_date", Titles: "交易日期 日期 date"}, {Name: "time"}, {Name: "amount"}, {Name: "amount_decimal"}, {Name: "currency"},
 	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
@@ -47,16 +47,16 @@ var settledTable = append([]listfile.Field{
 // SettledRows returns the options for reading a settlement file.
 func SettledRows(o RowOptions) RowOptions { return o.WithFields(settledTable) }
 
-// refunds are words in the transaction type of a refund or a reversal.
-var refunds = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
+// refundWords mark a transaction type as a refund or reversal.
+var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
 
 // isRefund reports whether a transaction type is a refund. Unknown types are payments.
 func isRefund(text string) bool {
 	text = strings.ToLower(norm.NFKC.String(text))
-	return slices.ContainsFunc(refunds, func(word string) bool { return strings.Contains(text, word) })
+	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// Take adds the payments of a file.
+// Take reads a file and adds its payments to s.Book.
 func (s *Settled) Take(rows *RowReader) error {
 	hasColumn := map[string]bool{}
 	for _, c := range rows.Columns {
@@ -77,7 +77,7 @@ func (s *Settled) Take(rows *RowReader) error {
 		return err
 	}
 	rows.SetDefaultUnit(string(amounts))
-	rows.Ahead() // finds out whether dates begin with the day or the month
+	rows.Ahead() // detects the day/month order
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -100,16 +100,15 @@ func (s *Settled) Take(rows *RowReader) error {
 	}
 }
 
-// amountUnit returns the unit of the column of amounts. The title "amount", which is the name of
-// the field, means fen. If the title names no unit, amountUnit returns an error. Whole amounts in
-// yuan look like amounts in fen, so nobody would notice that a sum is wrong by a factor of a
-// hundred.
+// amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
+// other title without a unit is an error, because whole yuan look like fen and the totals would
+// silently be off by a factor of 100.
 func (s *Settled) amountUnit(columns []Column) (Amounts, error) {
-	at := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
-	if s.Amounts != "" || at < 0 {
+	index := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
+	if s.Amounts != "" || index < 0 {
 		return s.Amounts, nil
 	}
-	title := strings.ToLower(norm.NFKC.String(columns[at].Name))
+	title := strings.ToLower(norm.NFKC.String(columns[index].Name))
 	titleHas := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(title, word) })
 	}
@@ -120,11 +119,11 @@ func (s *Settled) amountUnit(columns []Column) (Amounts, error) {
 		return AmountsYuan, nil
 	}
 	return "", bilingual.Errorf("金额：列 %q 未注明以元还是以分为单位，请使用 --amounts yuan 或 --amounts fen",
-		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[at].Name)
+		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[index].Name)
 }
 
 func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
-	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Words{Rail: s.Rail, Wallet: walletOf(columns, row)}
+	q, words := Question{Amounts: amounts, Payment: &apiv1.Payment{}}, figures.Words{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
 		if strings.HasSuffix(c.Field, "_type") && isRefund(row.Cells[i]) || c.Field == "result" && refundResults[row.Cells[i]] {
@@ -140,9 +139,9 @@ func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
 		var err error
 		switch c.Field {
 		case "rail", "channel", "scene":
-			err = setWord(&words, c.Field, text)
+			err = setCategory(&words, c.Field, text)
 		case "transaction_type", "business_type", walletNameField.Name:
-		case "transaction_date": // a column time also has the date
+		case "transaction_date": // a "time" column already includes the date
 			if !slices.ContainsFunc(columns, func(c Column) bool { return c.Field == "time" }) {
 				err = q.Set("time", text)
 			}
@@ -162,34 +161,34 @@ func (s *Settled) add(columns []Column, row *Row, amounts Amounts) error {
 			return err
 		}
 	}
-	p := q.Payment
+	payment := q.Payment
 	switch {
 	case result == "declined":
 		s.Declined++
 		return nil
-	case p.TimeMs == 0:
+	case payment.TimeMs == 0:
 		return bilingual.Errorf("时间：未填写，请填写交易时间", "time: is missing; say when the payment was made")
 	case !hasAmount:
 		return bilingual.Errorf("金额：未填写；如未付款请填 0", "amount: is missing; write 0 if nothing was paid")
-	case s.Several && p.TransactionId == "":
+	case s.Several && payment.TransactionId == "":
 		return bilingual.Errorf("交易号：未填写，同一交易在两个文件中会重复计算，请填写",
 			"transaction_id: is missing, and without it a payment in two files would count twice; fill it in")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return err
 	}
-	if err := validateSign(amountText, p.Currency); err != nil {
+	if err := validateSign(amountText, payment.Currency); err != nil {
 		return err
 	}
-	words.Currency = p.Currency
-	if err := words.Fill(p.PayerCountry, p.Country); err != nil {
+	words.Currency = payment.Currency
+	if err := words.Fill(payment.PayerCountry, payment.Country); err != nil {
 		return err
 	}
-	return s.Book.AddWithParties(partiesOf(columns, row), p.TransactionId, time.UnixMilli(p.TimeMs).In(s.zone), words, p.Amount)
+	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), words, payment.Amount)
 }
 
-// setWord reads the rail, the channel or the scene of payments.
-func setWord(words *figures.Words, field, text string) (err error) {
+// setCategory parses the rail, channel or scene of a payment into words.
+func setCategory(words *figures.Words, field, text string) (err error) {
 	switch field {
 	case "rail":
 		words.Rail, err = figures.ParseRail(text)
@@ -201,31 +200,30 @@ func setWord(words *figures.Words, field, text string) (err error) {
 	return err
 }
 
-// setAmount sets the currency and the amount in minor units, from the columns of the row and the defaults of
-// the file.
+// setAmount applies the default currency and converts the amount to minor units.
 func (s *Settled) setAmount(q *Question) error {
-	p := q.Payment
-	if p.Currency == "" {
-		p.Currency = s.Currency
+	payment := q.Payment
+	if payment.Currency == "" {
+		payment.Currency = s.Currency
 	}
-	if code, isKnown := risk.Currencies.Named(p.Currency); isKnown {
-		p.Currency = code
+	if code, isKnown := risk.Currencies.Named(payment.Currency); isKnown {
+		payment.Currency = code
 	}
-	if p.AmountDecimal != "" {
-		amount, err := risk.ParseAmount(p.AmountDecimal, p.Currency)
+	if payment.AmountDecimal != "" {
+		amount, err := risk.ParseAmount(payment.AmountDecimal, payment.Currency)
 		if err != nil {
 			return bilingual.Errorf("金额：%v", "amount_decimal: %w", err)
 		}
-		if p.Amount != 0 && p.Amount != amount {
+		if payment.Amount != 0 && payment.Amount != amount {
 			return bilingual.Errorf("两个金额列不一致，请用 --column 指定正确的一列",
 				"amount_decimal: differs from the column amount; name the right column with --column")
 		}
-		p.Amount = amount
+		payment.Amount = amount
 	}
-	return q.Amounts.validateCurrency(p)
+	return q.Amounts.validateCurrency(payment)
 }
 
-// settledResult reads whether a payment was made. A payment that was refunded later was made, too.
+// settledResult parses a payment's result. A payment that was later refunded counts as approved.
 func settledResult(text string) (string, error) {
 	switch word := listfile.ParsePaymentResult(text); word {
 	case "refunded":

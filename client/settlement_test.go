@@ -13,7 +13,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 	for _, c := range []struct {
 		name, file     string
 		isOneOfSeveral bool
-		want           string // rail, channel, scene, country, currency, count, amount; or error
+		want           string // "rail channel scene country currency count amount", or an error
 	}{
 		{name: "a file with only times and amounts", file: "time,amount\n" + at + ",100", want: "other  domestic  CNY 1 100"},
 		{name: "different countries of wallet and merchant", file: "time,amount,payer_country,country\n" + at + ",100,th,CN", want: "cross_border  inbound TH CNY 1 100"},
@@ -72,15 +72,15 @@ func TestSettlementFilesAreRead(t *testing.T) {
 	}
 }
 
-// readSettled returns the sums of a file, or its errors.
+// readSettled returns the totals of a file, or its errors.
 func readSettled(file string, isOneOfSeveral bool) string {
-	var faults []string
-	s := &client.Settled{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { faults = append(faults, fmt.Sprintf("line %d: %v", line, err)) }}
+	var lineErrors []string
+	s := &client.Settled{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}
 	rows, err := client.NewRowReader(strings.NewReader(file), client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
 	if err == nil {
 		err = s.Take(rows)
 	}
-	got := strings.Join(faults, "\n")
+	got := strings.Join(lineErrors, "\n")
 	if err != nil {
 		got = err.Error()
 	}

@@ -10,9 +10,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// settledParties are the columns of a settlement file that distinguish payments with the same
-// number. For the payee and for the payer, only the first of these columns that has a value is
-// used.
+// settledParties are the columns that distinguish payments with the same number, in priority order.
+// Each party is taken from its first column that has a value.
 var settledParties = []string{"merchant", "payee.merchant", "payee.wallet", "payee.account", "payee.card", "payee.phone",
 	"payer.phone", "payer.wallet", "payer.account", "payer.card", "phone", "wallet", "account", "card"}
 
@@ -23,12 +22,12 @@ func partyFields() (fields []listfile.Field) {
 	return fields
 }
 
-// partiesOf reads the payee and the payer of a row. It ignores values that cannot be read, such as
-// a masked card.
-func partiesOf(columns []Column, row *Row) (parties figures.Parties) {
+// hashParties returns hashes of the payee and payer of a row. It ignores invalid values, such as a
+// masked card.
+func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 	for partyKind, name := range settledParties {
-		at := slices.IndexFunc(columns, func(c Column) bool { return c.Field == name })
-		if at < 0 || row.Cells[at] == "" {
+		col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == name })
+		if col < 0 || row.Cells[col] == "" {
 			continue
 		}
 		party, isMerchant := &parties.Payer, strings.HasSuffix(name, "merchant")
@@ -38,11 +37,11 @@ func partiesOf(columns []Column, row *Row) (parties figures.Parties) {
 		if *party != 0 {
 			continue
 		}
-		field, text := subjectFields[name], row.Cells[at]
-		if brand := cellOf(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.read(text).unread != "" {
-			text = brand + ":" + text // the brand of the wallet has its own column
+		field, text := subjectFields[name], row.Cells[col]
+		if brand := cellByField(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.read(text).unread != "" {
+			text = brand + ":" + text // the wallet brand is in a separate column
 		}
-		if isMerchant { // the acquirer before the number may be missing in other files
+		if isMerchant { // drop the acquirer prefix; other files may lack it
 			text, partyKind = text[strings.LastIndexByte(text, '/')+1:], 0
 			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
 				continue

@@ -5,19 +5,18 @@ import (
 	"strings"
 )
 
-// refundResults are results of a refund itself, and not of the payment that it pays back.
+// refundResults are statuses that mark a row as a refund, rather than as a refunded payment.
 var refundResults = map[string]bool{"退款成功": true, "退款中": true, "退款失败": true, "退款关闭": true}
 
-// sumRow matches the beginning of a row with the sum of the rows above it.
-var sumRow = regexp.MustCompile(`(?i)^(合计|总计|小计|共计|共 *[0-9]+ *[笔单条]|((sub|grand )?total|sum|汇总)s?\s*([^\pL\s]|$))`)
+// totalRowPrefix matches the start of a totals row.
+var totalRowPrefix = regexp.MustCompile(`(?i)^(合计|总计|小计|共计|共 *[0-9]+ *[笔单条]|((sub|grand )?total|sum|汇总)s?\s*([^\pL\s]|$))`)
 
-// IsTotal reports whether a cell is the beginning of a row with the sum of the rows above it.
-func IsTotal(cell string) bool { return sumRow.MatchString(strings.TrimLeft(cell, "`'\" ")) }
+// IsTotal reports whether a cell starts a totals row.
+func IsTotal(cell string) bool { return totalRowPrefix.MatchString(strings.TrimLeft(cell, "`'\" ")) }
 
-// isTotal reports whether a row has the sum of the rows above it. A row with a time is a payment,
-// even if it begins like a sum.
+// isTotal reports whether a row is a totals row. A row with a time is always a payment.
 func isTotal(columns []Column, row *Row) bool {
-	if !sumRow.MatchString(strings.TrimLeft(row.Text, "`'\" ,;|\t")) {
+	if !totalRowPrefix.MatchString(strings.TrimLeft(row.Text, "`'\" ,;|\t")) {
 		return false
 	}
 	for i, cell := range row.Cells {

@@ -20,23 +20,22 @@ var walletNameField = listfile.Field{Name: "wallet_name",
 	Titles:          "wallet_name 钱包名称",
 	FallbackTitles:  "wallet_operator wallet_provider wallet_brand 钱包品牌 所属钱包 钱包机构 钱包运营机构 钱包运营商 钱包服务商 钱包机构代码 钱包运营机构代码"}
 
-// cellOf returns the cell of a field, or an empty text if the table has no such column.
-func cellOf(columns []Column, row *Row, field string) string {
-	if at := slices.IndexFunc(columns, func(c Column) bool { return c.Field == field }); at >= 0 {
-		return row.Cells[at]
+// cellByField returns the row's cell for a field, or "" if there is no such column.
+func cellByField(columns []Column, row *Row, field string) string {
+	if col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == field }); col >= 0 {
+		return row.Cells[col]
 	}
 	return ""
 }
 
-// walletOf returns the brand of the payer's wallet in a row, in normal form. It is in the column
-// wallet_name, or before the number of the wallet, as in kplus:0812345678. The result is empty if
-// the row names none.
-func walletOf(columns []Column, row *Row) string {
-	if name, _ := token.WalletOperator(cellOf(columns, row, walletNameField.Name)); name != "" {
+// walletBrand returns the normalised brand of the payer's wallet, or "". It comes from the
+// wallet_name column, or from a prefix as in kplus:0812345678.
+func walletBrand(columns []Column, row *Row) string {
+	if name, _ := token.WalletOperator(cellByField(columns, row, walletNameField.Name)); name != "" {
 		return name
 	}
 	for _, field := range []string{"payer.wallet", "wallet"} {
-		text := cellOf(columns, row, field)
+		text := cellByField(columns, row, field)
 		if text == "" {
 			continue
 		}
@@ -51,24 +50,23 @@ func walletOf(columns []Column, row *Row) string {
 	return ""
 }
 
-// WalletNamer gives wallets the names under which reports have them. A name leaves the machine only
-// if this version or the directory of institution codes knows it. So a wrong column cannot send
-// names or numbers of persons to the hub.
+// WalletNamer maps wallet names to their canonical form for reports. Only built-in names and names
+// in the institution directory are passed on, so that a wrongly mapped column cannot leak personal
+// data to the hub.
 type WalletNamer struct {
-	protocol  uint32
-	directory map[string]string // names for reports, by each name in the directory
-	unknown   map[string]bool
-	leftOut   bool
+	protocol     uint32
+	directory    map[string]string // directory alias to canonical name
+	unknown      map[string]bool
+	droppedNames bool
 }
 
-// WalletNode has the protocol of the network and its directory of institution codes. [Client]
-// implements WalletNode.
+// WalletNode is the part of [Client] that [NewWalletNamer] needs.
 type WalletNode interface {
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 }
 
-// NewWalletNamer returns a namer for the network of a node.
+// NewWalletNamer loads the network's directory and returns a WalletNamer.
 func NewWalletNamer(ctx context.Context, node WalletNode) (*WalletNamer, error) {
 	network, err := node.Network(ctx)
 	if err != nil {
@@ -93,8 +91,8 @@ func NewWalletNamer(ctx context.Context, node WalletNode) (*WalletNamer, error) 
 	return n, nil
 }
 
-// reportedWalletName returns the name of a wallet of the directory in reports. If this version knows
-// the wallet, it is the name in normal form. Otherwise it is the first name that is not a number.
+// reportedWalletName returns the canonical name for a directory entry: the built-in name if there
+// is one, or else its first non-numeric name.
 func reportedWalletName(entry *risk.InstitutionCode) string {
 	for _, name := range entry.Names {
 		if operator, isKnown := token.WalletOperator(name.Name); isKnown {
@@ -109,12 +107,12 @@ func reportedWalletName(entry *risk.InstitutionCode) string {
 	return ""
 }
 
-// Rename returns the figures with the names for reports. Unknown wallets become
-// [figures.OtherWallet]. If the protocol of the network is too old, no wallet has a name.
+// Rename returns the figures with canonical wallet names. Unknown wallets become
+// [figures.OtherWallet]. If the network's protocol is too old, all names are dropped.
 func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 	return figures.RenameWallets(list, func(name string) string {
 		if n.protocol < risk.FirstProtocolWithWalletNames {
-			n.leftOut = true
+			n.droppedNames = true
 			return ""
 		}
 		if operator, isKnown := token.WalletOperator(name); isKnown {
@@ -130,11 +128,10 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 	})
 }
 
-// Warning returns a sentence about the names that Rename has left out or replaced. It is empty if
-// there were none.
+// Warning describes the names that Rename dropped or did not recognise, or returns "".
 func (n *WalletNamer) Warning() string {
 	const maxShown = 10
-	if n.leftOut {
+	if n.droppedNames {
 		return fmt.Sprintf("the names of wallets are left out, because they need protocol %d and the network has %d; their payments count by country",
 			risk.FirstProtocolWithWalletNames, n.protocol)
 	}

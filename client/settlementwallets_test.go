@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeWalletNode has a directory with two wallets. This version knows the first one.
+// fakeWalletNode serves a directory with two wallets. Only K PLUS is built in.
 type fakeWalletNode struct {
 	FigureNode
 	protocol uint32
@@ -48,7 +48,7 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 		{"the name is before the number", "payer.wallet,payer_country", "kplus:0812345678,TH|K PLUS 0812345678,TH|kplus:081***5678,TH|0812345678,TH", "inbound/TH/ 1, inbound/TH/kplus 3", "", 8},
 		{"name and number distinguish payers", "订单号,钱包名称,钱包编号", "T-1,K PLUS,0812345678|T-1,K PLUS,0812345679|T-1,K PLUS,0812345679", "inbound/TH/kplus 2", "", 8},
 		{"a wallet of the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", "", 8},
-		{"texts that are no wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13800138000, acme, 张三; correct", 8},
+		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13800138000, acme, 张三; correct", 8},
 		{"an older protocol", "钱包名称,钱包国家", "K PLUS,TH|TrueMoney,TH", "inbound/TH/ 2", "they need protocol 8 and the network has 7", 7},
 	} {
 		const payment = "\n2026-12-03 10:00:00,100,"
@@ -80,7 +80,7 @@ func TestDayWithWalletsIsNotClosedBeforeProtocol8(t *testing.T) {
 	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Words{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}}
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
 	if err == nil || !strings.Contains(err.Error(), "names of wallets need protocol 8") {
-		t.Errorf("the error is %v", err)
+		t.Errorf("got error %v", err)
 	}
 }
 

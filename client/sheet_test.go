@@ -78,8 +78,8 @@ func TestEmptyRowsBelowTableAreIgnored(t *testing.T) {
 	}
 }
 
-// writeSheets returns a workbook with several sheets. In each parameter, the first row has only the name of the
-// sheet. The other rows are the content of the sheet.
+// writeSheets returns a workbook with several sheets. The first row of each argument holds the
+// sheet name, and the rest is its content.
 func writeSheets(t *testing.T, sheets ...[][]any) string {
 	t.Helper()
 	book := excelize.NewFile()
@@ -101,7 +101,7 @@ func writeSheets(t *testing.T, sheets ...[][]any) string {
 	return saved.String()
 }
 
-// A workbook may have a sheet for each month, and a page that explains them.
+// A workbook may have one sheet per month, plus a sheet of instructions.
 func TestOtherSheetsAreNamedAndReadable(t *testing.T) {
 	saved := writeSheets(t, [][]any{{"说明"}, {"填报说明"}, {"商户编号必填"}},
 		[][]any{{"11月"}, {"商户编号", "备注"}, {"0102/7211", "x"}, {"合计", 1}},

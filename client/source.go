@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution may import several lists that it has made itself. Each report has the mark of its list, and an
-// import ends only listings with the mark of the same list. Reports of older programs have no mark, and an import of
-// any list can end them.
+// An institution may maintain several lists of its own. Each report carries a mark, derived from
+// the list's name, and an import ends only listings with its own mark. Reports from older programs
+// are unmarked, and any import can end them.
 
-// SourceOf derives the name of a list from the letters of its file name. So fraud-2026-12-22.csv
-// and fraud_20261223 (1).xlsx are the same list.
+// SourceOf derives a list name from the letters of a file name, so that fraud-2026-12-22.csv and
+// fraud_20261223 (1).xlsx count as the same list.
 func SourceOf(path string) string {
 	name, _, _ := strings.Cut(filepath.Base(path), ".")
 	return strings.ToLower(strings.Map(func(r rune) rune {
@@ -26,14 +26,15 @@ func SourceOf(path string) string {
 	}, name))
 }
 
-// unnamedOrigin is the origin of the institution's own reports that belong to no named list.
+// unnamedOrigin is the origin of our unmarked reports.
 var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 
-// sources maps the origins of older listings to the current origin of the same list.
+// sources maps a list's former origins to its current origin.
 type sources map[risk.Origin]risk.Origin
 
-// markSource sets the mark of the list as the origin of its reports, unless the user has given another origin. The
-// marks are computed from the token keys, so a new token key changes them.
+// markSource sets the list's mark as the origin of its reports, unless the user specified an
+// origin. Marks are keyed hashes and change when the key is rotated, so older marks are recorded in
+// run.sources.
 func (run *importRun) markSource() {
 	if run.Source == "" || run.Keys == nil || run.Template.Item.Origin != unnamedOrigin {
 		return
@@ -50,8 +51,8 @@ func (run *importRun) markSource() {
 	run.Template.Item.Origin = current
 }
 
-// claimAndKey returns the claim and the subject of a listing, with the current origin of its list. A claim is the
-// kind, list, code and origin of a listing.
+// claimAndKey is like the function of the same name, but replaces a former origin with the current
+// one.
 func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
 	c, key, err = claimAndKey(l)
 	if current, isOlder := run.sources[c.origin]; isOlder {
@@ -60,8 +61,8 @@ func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, er
 	return c, key, err
 }
 
-// isReplacedByCopy reports whether an older program has reported a listing as the institution's own although it comes
-// from the public list that is imported now. The new listing of the import, whose origin is a copy, then replaces it.
+// isReplacedByCopy reports whether l came from the public list being imported, but was reported as
+// our own by an older program. The import's new listing then replaces it.
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
 	if !run.aggregate || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
@@ -71,7 +72,7 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 	return isListed
 }
 
-// liftCopied lifts the older listings that listings of a copied list replace. They count as moved.
+// liftCopied lifts the listings found by isReplacedByCopy, and counts them as moved.
 func (run *importRun) liftCopied(ctx context.Context, ids []string) error {
 	listings := make([]risk.ListingID, len(ids))
 	for i, id := range ids {

@@ -16,7 +16,7 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 		source.importer.Source = client.SourceOf(name)
 		return source
 	}
-	newSource(t, network, risk.KindDevice).importList("older\na\nb\n") // a program that sets no marks has reported these
+	newSource(t, network, risk.KindDevice).importList("older\na\nb\n") // unmarked, as from an older program
 	if got := newList("lists/a-2026-12-21.txt").syncList("a\nb\nshared\n"); got.err != nil || got.Lifted != 1 {
 		t.Errorf("a list ends listings without a mark: %s lifted %d (%v)", got.counts(), got.Lifted, got.err)
 	}
@@ -32,8 +32,7 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 	if source.keys, err = client.NewKeyring(in); err != nil {
 		t.Fatal(err)
 	}
-	// The fake network refuses the newer key, so the current listings still have the mark under the
-	// older key.
+	// The fake network refuses the newer key, so the listings keep their old marks.
 	if got := source.syncList("a\n"); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 3 {
 		t.Errorf("with a newer key: %s lifted %d, %d listings are current (%v)", got.counts(), got.Lifted, len(network.currentListings(t)), got.err)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// fieldsOf returns the fields to which the columns of a header are mapped, and the unused columns.
-func fieldsOf(t *testing.T, header string, o client.RowOptions) (fields, unused []string) {
+// mapHeader returns the fields that a header maps to, and its unused titles.
+func mapHeader(t *testing.T, header string, o client.RowOptions) (fields, unused []string) {
 	t.Helper()
 	rows, err := client.NewRowReader(strings.NewReader(header+"\n"), o)
 	if err != nil {
@@ -49,9 +49,9 @@ func TestColumnTitlesAreRecognised(t *testing.T) {
 		{"payer.phone,付款人手机号", paymentOptions, "payer.phone,payer.phone", ""},
 		{"payee_phone,payer account", paymentOptions, "payee.phone,payer.account", ""},
 	} {
-		fields, unused := fieldsOf(t, c.header, c.options)
+		fields, unused := mapHeader(t, c.header, c.options)
 		if strings.Join(fields, ",") != c.fields || strings.Join(unused, ",") != c.unused {
-			t.Errorf("%s: the fields are %v, and the unused columns %v", c.header, fields, unused)
+			t.Errorf("%s: got fields %v and unused columns %v", c.header, fields, unused)
 		}
 	}
 }

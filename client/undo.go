@@ -17,47 +17,47 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UndoProtocol is the first protocol that has a command for an undo.
+// UndoProtocol is the first protocol version with an Undo command.
 const UndoProtocol = 8
 
-// UndoRange selects the changes of a reporter that an undo takes back.
+// UndoRange selects which of a reporter's changes to undo.
 type UndoRange struct {
 	Reporter risk.ID
-	// From is the first leaf (entry of the ledger) in the range, and To is the first leaf after the range. If To is
-	// zero, the range ends with the ledger.
+	// From and To are a half-open range of ledger indexes (leaves). If To is zero, the range
+	// extends to the end of the ledger.
 	From, To uint64
-	// Since, if set, replaces From and To. The range then has all changes from that time on, from all sources.
+	// Since, if set, overrides From and To. It selects all changes from that time on, from any
+	// source.
 	Since time.Time
-	// AllSources includes the changes of all sources. If it is not set, the range has only changes
-	// from the source of the first change. An import has one source. So an undo of an import does
-	// not take back a report that a colleague has made in the same seconds.
+	// AllSources includes changes from every source list. By default only the source of the first
+	// change is included, so that undoing an import spares a colleague's concurrent report.
 	AllSources bool
 }
 
-// UndoPlan has the changes that an undo will make. Its numbers count reports. A case with several
-// identifiers is one report.
+// UndoPlan describes the changes that an undo will make. All counts are of reports, so a report
+// with several identifiers counts once.
 type UndoPlan struct {
 	Reporter risk.ID
 	From, To uint64 // leaves, as in [UndoRange]
 
-	NewListings     CodeCount // new listings of the range, which will end
-	RevisedListings CodeCount // changed listings, which get their earlier content back
-	LiftedListings  CodeCount // lifted listings, which will be in force again
-	// AlreadyWithdrawn is the number of reports in NewListings that the reporter has already lifted. An undo marks
-	// them as undone, so that they count as one mistake.
+	NewListings     CodeCount // will be ended
+	RevisedListings CodeCount // will revert to their earlier content
+	LiftedListings  CodeCount // will be reinstated
+	// AlreadyWithdrawn counts the reports in NewListings that the reporter has already lifted. The
+	// undo still marks them as undone, so that the whole range counts as one mistake.
 	AlreadyWithdrawn int
-	// AlreadyUndone is the number of reports that are already undone.
-	AlreadyUndone int
-	// UnchangedByReason has the number of reports that the undo does not change, by reason. The reasons are:
-	// - hub, complaint, reporter, time: the hub, a complaint, the reporter or its end date has ended the listing
-	// - changed: the reporter has changed the listing again since
-	// - source: the listing comes from another source
+	AlreadyUndone    int
+	// UnchangedByReason counts the reports that the undo leaves alone. The keys are:
+	//
+	//   - "hub", "complaint", "reporter", "time": who or what already ended the listing
+	//   - "changed": the reporter changed the listing again later
+	//   - "source": the listing belongs to another source
 	UnchangedByReason map[string]int
 	UndoHints
 
-	toEnd, toRestore, toReturn []risk.ListingID
-	endedEarlier               []risk.ListingID // reports that an earlier undo has ended
-	inForce, suspended         []risk.ListingID // current reports whose content is from the range
+	toEnd, toRestore, toReinstate []risk.ListingID
+	endedEarlier                  []risk.ListingID // ended by an earlier undo
+	inForce, suspended            []risk.ListingID // current reports with content from the range
 }
 
 // CodeCount counts listings by their risk code.
@@ -71,7 +71,7 @@ func (c CodeCount) Total() (n int) {
 	return n
 }
 
-// NothingChangedError means that the reporter has changed no listing in a range.
+// NothingChangedError means that the reporter changed no listings in the range.
 type NothingChangedError struct {
 	UndoRange
 	OtherReporter risk.ID // another reporter with changes in the range, if any
@@ -87,29 +87,28 @@ func (e *NothingChangedError) Error() string {
 	return fmt.Sprintf("range: reporter %s has changed no listing between the ledger sizes %d and %d; give the range that risknet list import has printed, or --since", e.Reporter, e.From, e.To)
 }
 
-// maxPlanTries is the largest number of times that PlanUndo requests the changes. It repeats the
-// request if a node fails before it has sent all changes.
+// maxPlanTries limits how often PlanUndo restarts after a node fails mid-stream.
 const maxPlanTries = 10
 
-// PlanUndo requests from a node the reporter's changes, and the current state of the changed listings. The function
-// progress may be nil. It is called with the number of reports found so far.
-func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(collected int)) (*UndoPlan, error) {
-	in := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
+// PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
+// progress is not nil, it is called with the number of reports found so far.
+func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(collector int)) (*UndoPlan, error) {
+	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
-		in.SinceMs = r.Since.UnixMilli()
+		request.SinceMs = r.Since.UnixMilli()
 	}
-	noAnswerSince := time.Time{} // time since which no node has answered
+	noAnswerSince := time.Time{} // start of the current outage
 	for wait, tries := firstWait, 1; ; wait, tries = nextWait(wait), tries+1 {
-		collected := newChangeCollector(r)
+		collector := newChangeCollector(r)
 		address, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-			stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, in)
+			stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, request)
 			for err == nil {
-				var part *apiv1.ListChangesResponse
-				if part, err = stream.Recv(); err == nil {
-					err = collected.add(part)
+				var message *apiv1.ListChangesResponse
+				if message, err = stream.Recv(); err == nil {
+					err = collector.add(message)
 				}
 				if progress != nil {
-					progress(len(collected.reports))
+					progress(len(collector.reports))
 				}
 			}
 			if isEnd(err) {
@@ -117,15 +116,15 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(collec
 			}
 			return err
 		})
-		if len(collected.reports) > 0 || noAnswerSince.IsZero() {
+		if len(collector.reports) > 0 || noAnswerSince.IsZero() {
 			noAnswerSince = time.Now()
 		}
 		switch {
-		case err == nil && len(collected.reports) == 0:
-			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collected.other}
+		case err == nil && len(collector.reports) == 0:
+			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporter}
 		case err == nil:
-			return collected.makePlan(), nil
-		case retryable(err) && tries < maxPlanTries && time.Since(noAnswerSince) < patience && pause(ctx, wait): // another node has to send all changes again
+			return collector.makePlan(), nil
+		case retryable(err) && tries < maxPlanTries && time.Since(noAnswerSince) < patience && pause(ctx, wait): // start over, possibly on another node
 		default:
 			return nil, explainChanges(explain(address, err))
 		}
@@ -144,47 +143,47 @@ func explainChanges(err error) error {
 	return err
 }
 
-// changeCollector collects the answer of a node about a range.
+// changeCollector builds a plan from a node's stream of changes.
 type changeCollector struct {
 	plan                  UndoPlan
-	endsWithLastChange    bool                      // the range ends with the last change
-	beginsWithFirstChange bool                      // the range begins with the first change
-	reports               map[string]*changedReport // by listing, or by case
+	endsWithLastChange    bool                      // take plan.To from the last change
+	beginsWithFirstChange bool                      // take plan.From from the first change
+	reports               map[string]*changedReport // by listing ID, or case ID if there is one
 	importFinder
 }
 
-// changedReport is a listing, or the listings of one case. The field contentLeaf is the leaf that has its current
-// content.
+// changedReport is a changed listing, or a case (the listings of one record). contentLeaf is the
+// ledger index of its current content.
 type changedReport struct {
-	id          risk.ListingID // the oldest of its listings that was changed in the range
+	id          risk.ListingID // its oldest listing that changed in the range
 	code        uint16
 	isLifted    bool
 	state       string
 	endedBy     string
 	contentLeaf uint64
-	lastImport  *ImportSummary // last import in the range that has changed it
-	repeatedAt  time.Time      // when another import has reported the same content
+	lastImport  *ImportSummary // the last import in the range that changed it
+	repeatedAt  time.Time      // when another import reported the same content
 }
 
 func newChangeCollector(r UndoRange) *changeCollector {
 	return &changeCollector{plan: UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To}, endsWithLastChange: r.To == 0, beginsWithFirstChange: !r.Since.IsZero(), reports: map[string]*changedReport{}}
 }
 
-func (f *changeCollector) add(part *apiv1.ListChangesResponse) error {
-	if err := f.findImport(part); err != nil {
+func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
+	if err := c.findImport(message); err != nil {
 		return err
 	}
-	changes := slices.DeleteFunc(part.Changes, f.recordRepeat)
+	changes := slices.DeleteFunc(message.Changes, c.recordRepeat)
 	if len(changes) > 0 {
-		if f.endsWithLastChange {
-			f.plan.To = part.Leaf + 1
+		if c.endsWithLastChange {
+			c.plan.To = message.Leaf + 1
 		}
-		if f.beginsWithFirstChange && len(f.reports) == 0 {
-			f.plan.From = part.Leaf
+		if c.beginsWithFirstChange && len(c.reports) == 0 {
+			c.plan.From = message.Leaf
 		}
 	}
-	if part.LeftOut > 0 {
-		f.plan.UnchangedByReason = map[string]int{"source": int(part.LeftOut)}
+	if message.LeftOut > 0 {
+		c.plan.UnchangedByReason = map[string]int{"source": int(message.LeftOut)}
 	}
 	for _, change := range changes {
 		id, err := risk.ParseItemID(change.Listing)
@@ -195,12 +194,12 @@ func (f *changeCollector) add(part *apiv1.ListChangesResponse) error {
 		if change.CaseId != "" {
 			key = change.CaseId
 		}
-		report := f.reports[key]
+		report := c.reports[key]
 		if report == nil {
 			report = &changedReport{id: id}
-			f.reports[key] = report
+			c.reports[key] = report
 		}
-		f.recordChange(report, change)
+		c.recordChange(report, change)
 		if id.Leaf < report.id.Leaf {
 			report.id = id
 		}
@@ -210,20 +209,19 @@ func (f *changeCollector) add(part *apiv1.ListChangesResponse) error {
 	return nil
 }
 
-// makePlan decides for each report whether the undo ends, restores or ignores it, and returns the
-// plan.
-func (f *changeCollector) makePlan() *UndoPlan {
-	p := &f.plan
+// makePlan classifies each report and returns the plan.
+func (c *changeCollector) makePlan() *UndoPlan {
+	p := &c.plan
 	p.NewListings, p.RevisedListings, p.LiftedListings = CodeCount{}, CodeCount{}, CodeCount{}
 	if p.UnchangedByReason == nil {
 		p.UnchangedByReason = map[string]int{}
 	}
-	for _, report := range f.reports {
+	for _, report := range c.reports {
 		p.addReport(report)
 	}
-	f.addImports()
-	for _, ids := range [][]risk.ListingID{p.toEnd, p.toRestore, p.toReturn, p.endedEarlier, p.inForce, p.suspended} {
-		slices.SortFunc(ids, func(a, b risk.ListingID) int { // a node needs less time for listings with close ids
+	c.addImports()
+	for _, ids := range [][]risk.ListingID{p.toEnd, p.toRestore, p.toReinstate, p.endedEarlier, p.inForce, p.suspended} {
+		slices.SortFunc(ids, func(a, b risk.ListingID) int { // nodes process sorted IDs faster
 			return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
 		})
 	}
@@ -234,7 +232,7 @@ func (p *UndoPlan) addReport(report *changedReport) {
 	isNew := report.id.Leaf >= p.From
 	isWithdrawn := report.state == risk.Withdrawn.String() && report.endedBy == "reporter"
 	switch {
-	case report.state == "": // the state no longer has a record of the listing
+	case report.state == "": // the listing's record has been purged
 		p.UnchangedByReason["time"]++
 	case report.endedBy == "undo":
 		p.AlreadyUndone++
@@ -245,14 +243,14 @@ func (p *UndoPlan) addReport(report *changedReport) {
 		p.toEnd = append(p.toEnd, report.id)
 	case report.isLifted && isWithdrawn:
 		p.LiftedListings[report.code]++
-		p.toReturn = append(p.toReturn, report.id)
+		p.toReinstate = append(p.toReinstate, report.id)
 	case report.endedBy != "":
 		p.UnchangedByReason[report.endedBy]++
 	case report.contentLeaf >= p.To:
 		p.UnchangedByReason["changed"]++
 		p.laterContentLeaves = append(p.laterContentLeaves, report.contentLeaf)
 	case !isNew && report.contentLeaf < p.From:
-		p.AlreadyUndone++ // the listing already has its earlier content again
+		p.AlreadyUndone++ // already reverted
 	default:
 		p.addCurrent(report, isNew)
 		p.countRepeat(report)
@@ -276,22 +274,21 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 }
 
 // Changes returns the number of reports that the undo changes.
-func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReturn) }
+func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReinstate) }
 
-// InForce and Suspended return the numbers of current reports whose content is from the range. The
-// hub can suspend and resume them.
+// InForce and Suspended count the current reports whose content comes from the range, by state. The
+// hub can suspend the former and resume the latter.
 func (p *UndoPlan) InForce() int   { return len(p.inForce) }
 func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 
-// EndedByEarlierUndo returns the number of reports that an earlier undo has ended. The hub can still mark
-// them as abuse.
+// EndedByEarlierUndo counts the reports that an earlier undo ended. The hub can still mark them as
+// abuse.
 func (p *UndoPlan) EndedByEarlierUndo() int { return len(p.endedEarlier) }
 
-// FitDraft shortens the plan to the size of one draft, and returns the number of reports that need
-// another draft.
+// FitDraft truncates the plan to fit into one draft, and returns the number of reports left over.
 func (p *UndoPlan) FitDraft() (remaining int) {
-	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // each of the three lists may end with a small command
-	for _, ids := range []*[]risk.ListingID{&p.toEnd, &p.toRestore, &p.toReturn} {
+	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // each list may end in a partly filled command
+	for _, ids := range []*[]risk.ListingID{&p.toEnd, &p.toRestore, &p.toReinstate} {
 		count := min(capacity, len(*ids))
 		remaining += len(*ids) - count
 		capacity -= count

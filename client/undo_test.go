@@ -17,7 +17,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listingChange returns a changed listing in the form in which a node sends it.
 func listingChange(listing, change, state, endedBy string, contentLeaf uint64) *apiv1.ListingChange {
 	return &apiv1.ListingChange{Listing: listing, Change: change, Code: 12, State: state, EndedBy: endedBy, WordsLeaf: contentLeaf}
 }
@@ -85,8 +84,7 @@ func TestOpenRangeEndsWithLastChange(t *testing.T) {
 	}
 }
 
-// The result of an import has the command that undoes the import, even if the import was
-// interrupted.
+// An import's result includes its undo command, even after an interruption.
 func TestImportResultHasUndoRange(t *testing.T) {
 	network := newNetwork(t)
 	source := newSource(t, network, risk.KindDevice)
@@ -110,8 +108,7 @@ func TestImportResultHasUndoRange(t *testing.T) {
 	}
 }
 
-// If no node answers any more, the network may still apply commands that were sent. So the range
-// has no end.
+// Unanswered commands may still be applied later, so the range is left open.
 func TestInterruptedImportHasOpenRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := newNetwork(t)
@@ -129,8 +126,8 @@ func TestInterruptedImportHasOpenRange(t *testing.T) {
 	})
 }
 
-// interruptingSender answers one command. At the next command it cancels the context, as Ctrl-C
-// does, and does not answer.
+// interruptingSender answers one command. On the next, it cancels the context as Ctrl-C would, and
+// never answers.
 type interruptingSender struct {
 	client.Sender
 	cancel   context.CancelFunc
@@ -147,8 +144,7 @@ func (s *interruptingSender) Do(ctx context.Context, p risk.Params, items []risk
 	return nil, ctx.Err()
 }
 
-// cancelledSender cancels the context while the first command is being sent, as Ctrl-C does. The
-// command still gets its answer.
+// cancelledSender cancels the context during the first command, but still answers it.
 type cancelledSender struct {
 	client.Sender
 	cancel context.CancelFunc
@@ -159,7 +155,8 @@ func (i *cancelledSender) Do(ctx context.Context, p risk.Params, items []risk.It
 	return i.Sender.Do(ctx, p, items, bodies)
 }
 
-// importedLeaves returns the answer of a node about an import that has made all listings of its leaves.
+// importedLeaves returns the change stream for an import that created the given number of listings
+// in each ledger entry.
 func importedLeaves(from, to uint64, items int) (parts []*apiv1.ListChangesResponse) {
 	for leaf := from; leaf < to; leaf++ {
 		part := &apiv1.ListChangesResponse{Leaf: leaf}
@@ -171,7 +168,6 @@ func importedLeaves(from, to uint64, items int) (parts []*apiv1.ListChangesRespo
 	return parts
 }
 
-// An interrupted undo can be run again, and then changes the remaining listings.
 func TestInterruptedUndoCanBeContinued(t *testing.T) {
 	network := newNetwork(t)
 	source := newSource(t, network, risk.KindDevice)
@@ -197,7 +193,7 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 	}
 }
 
-// A node that fails may have applied the command.
+// The node fails after applying the command, so the receipt is lost.
 func TestUndoSurvivesLostNode(t *testing.T) {
 	network := newNetwork(t)
 	wrongImport := newSource(t, network, risk.KindDevice).importList("a\nb\n")
@@ -219,7 +215,7 @@ func TestUndoSurvivesLostNode(t *testing.T) {
 	}
 }
 
-// A draft has a limited number of commands. The remaining listings go into the next draft.
+// A draft holds a limited number of commands, so some listings are left for the next.
 func TestLargeUndoNeedsSeveralDrafts(t *testing.T) {
 	network := newNetwork(t)
 	plan, err := client.PlanOf(client.UndoRange{Reporter: risk.ID{2}, From: 1, To: 101}, importedLeaves(1, 101, risk.MaxItems)...)

@@ -9,99 +9,97 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UndoHints are facts that the user should know before confirming an undo. They are empty if the
-// node is of an older release.
+// UndoHints is information to show before the user confirms an undo. Older nodes provide none.
 type UndoHints struct {
-	// Imports are the imports and single reports of the range. The oldest comes first.
+	// Imports are the imports and single reports in the range, oldest first.
 	Imports []*ImportSummary
-	// UndoFirst are later imports that have changed the same listings. They have to be undone before
-	// this range. The newest comes first.
+	// UndoFirst are later imports that changed the same listings and must be undone first, newest
+	// first.
 	UndoFirst []*ImportSummary
-	// RepeatedReports is the number of reports that another import has repeated with the same content. LastRepeatedAt is the
-	// time of the last such import. If the list of that import is right, it has to be imported again after the
-	// undo.
+	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
+	// LastRepeatedAt. The undo reverts them too, so that import must be rerun if it was correct.
 	RepeatedReports int
 	LastRepeatedAt  time.Time
-	// Precision is the share of the reporter's reports that were right, in per mille, and
-	// PrecisionAfter is this share after the undo. Both are zero if the undo does not change it.
+	// Precision and PrecisionAfter are the reporter's share of correct reports, in per mille,
+	// before and after the undo. Both are zero if it does not change.
 	Precision, PrecisionAfter int
 
-	laterContentLeaves []uint64 // leaves with the content of listings that were changed later
+	laterContentLeaves []uint64 // ledger indexes of later revisions
 }
 
-// ImportSummary is an import, or a single report. The field last is the time of its last command.
+// ImportSummary describes an import or a single report. last is the time of its last command.
 type ImportSummary struct {
-	From, To uint64 // leaves, as in [UndoRange]
+	From, To uint64 // ledger indexes, as in [UndoRange]
 	At       time.Time
-	Listings int // number of changed listings; a case counts as one
+	Listings int // reports changed
 	last     time.Time
 }
 
-// importFinder is the part of [changeCollector] that finds the import to which each change belongs.
+// importFinder is the part of [changeCollector] that groups changes into imports.
 type importFinder struct {
-	imports map[string]*ImportSummary // the last import of each source
-	all     []*ImportSummary
-	current *ImportSummary            // import to which the current message belongs
-	members map[string]*changedReport // reports of cases, by their listings after the first
-	other   risk.ID
+	imports       map[string]*ImportSummary // the latest import of each source
+	allImports    []*ImportSummary
+	current       *ImportSummary            // the import of the message being processed
+	members       map[string]*changedReport // multi-listing reports, by secondary listing ID
+	otherReporter risk.ID
 }
 
-// findImport finds the import to which a command belongs. A command that only lifts listings has no
-// source. It belongs to the import before it.
-func (f *changeCollector) findImport(part *apiv1.ListChangesResponse) error {
-	if part.Precision != part.PrecisionAfter {
-		f.plan.Precision, f.plan.PrecisionAfter = int(part.Precision), int(part.PrecisionAfter)
+// findImport assigns a command to an import. A command that only lifts listings has no source, and
+// joins the preceding import.
+func (c *changeCollector) findImport(message *apiv1.ListChangesResponse) error {
+	if message.Precision != message.PrecisionAfter {
+		c.plan.Precision, c.plan.PrecisionAfter = int(message.Precision), int(message.PrecisionAfter)
 	}
-	if part.OtherReporter != "" {
+	if message.OtherReporter != "" {
 		var err error
-		if f.other, err = risk.ParseID(part.OtherReporter); err != nil {
+		if c.otherReporter, err = risk.ParseID(message.OtherReporter); err != nil {
 			return err
 		}
 	}
-	if part.AtMs == 0 { // the node is older, or this is the last message
-		f.current = nil
+	if message.AtMs == 0 { // an older node, or the final message
+		c.current = nil
 		return nil
 	}
-	at := time.UnixMilli(part.AtMs)
-	found := f.imports[part.Source]
-	if part.Source == "" && len(f.all) > 0 {
-		found = f.all[len(f.all)-1]
+	sentAt := time.UnixMilli(message.AtMs)
+	summary := c.imports[message.Source]
+	if message.Source == "" && len(c.allImports) > 0 {
+		summary = c.allImports[len(c.allImports)-1]
 	}
-	isAfterRange := f.plan.To != 0 && !f.endsWithLastChange && part.Leaf >= f.plan.To
-	if found == nil || at.Sub(found.last) > risk.ImportPause || isAfterRange && found.From < f.plan.To {
-		found = &ImportSummary{From: part.Leaf, At: at}
-		f.all = append(f.all, found)
+	isAfterRange := c.plan.To != 0 && !c.endsWithLastChange && message.Leaf >= c.plan.To
+	if summary == nil || sentAt.Sub(summary.last) > risk.ImportPause || isAfterRange && summary.From < c.plan.To {
+		summary = &ImportSummary{From: message.Leaf, At: sentAt}
+		c.allImports = append(c.allImports, summary)
 	}
-	if f.imports == nil {
-		f.imports = map[string]*ImportSummary{}
+	if c.imports == nil {
+		c.imports = map[string]*ImportSummary{}
 	}
-	f.imports[part.Source] = found
-	found.To, found.last, f.current = part.Leaf+1, at, found
+	c.imports[message.Source] = summary
+	summary.To, summary.last, c.current = message.Leaf+1, sentAt, summary
 	return nil
 }
 
-// recordChange records that the current import has changed the report.
-func (f *changeCollector) recordChange(report *changedReport, change *apiv1.ListingChange) {
+// recordChange attributes a report's change to the current import.
+func (c *changeCollector) recordChange(report *changedReport, change *apiv1.ListingChange) {
 	if change.CaseId != "" && change.CaseId != change.Listing {
-		if f.members == nil {
-			f.members = map[string]*changedReport{}
+		if c.members == nil {
+			c.members = map[string]*changedReport{}
 		}
-		f.members[change.Listing] = report
+		c.members[change.Listing] = report
 	}
-	if f.current != nil && report.lastImport != f.current {
-		report.lastImport = f.current
-		f.current.Listings++
+	if c.current != nil && report.lastImport != c.current {
+		report.lastImport = c.current
+		c.current.Listings++
 	}
 }
 
-// recordRepeat reports whether a command has only repeated the content of a listing. If the command belongs to
-// another import, recordRepeat records its time.
-func (f *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
+// recordRepeat reports whether a change merely repeated a listing's content. If it came from a
+// different import, its time is recorded.
+func (c *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false
 	}
-	if report := cmp.Or(f.reports[change.Listing], f.members[change.Listing]); report != nil && f.current != nil && report.lastImport != f.current {
-		report.repeatedAt = f.current.At
+	if report := cmp.Or(c.reports[change.Listing], c.members[change.Listing]); report != nil && c.current != nil && report.lastImport != c.current {
+		report.repeatedAt = c.current.At
 	}
 	return true
 }
@@ -116,16 +114,15 @@ func (p *UndoPlan) countRepeat(report *changedReport) {
 	}
 }
 
-// addImports adds to the plan the imports of the range, and later imports that have to be undone
-// first.
-func (f *changeCollector) addImports() {
-	p := &f.plan
-	for _, found := range f.all {
+// addImports fills in the plan's Imports and UndoFirst.
+func (c *changeCollector) addImports() {
+	p := &c.plan
+	for _, summary := range c.allImports {
 		switch {
-		case found.Listings > 0:
-			p.Imports = append(p.Imports, found)
-		case slices.ContainsFunc(p.laterContentLeaves, func(leaf uint64) bool { return leaf >= found.From && leaf < found.To }):
-			p.UndoFirst = append(p.UndoFirst, found)
+		case summary.Listings > 0:
+			p.Imports = append(p.Imports, summary)
+		case slices.ContainsFunc(p.laterContentLeaves, func(leaf uint64) bool { return leaf >= summary.From && leaf < summary.To }):
+			p.UndoFirst = append(p.UndoFirst, summary)
 		}
 	}
 	slices.Reverse(p.UndoFirst)

@@ -8,12 +8,13 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// changesOfCommand returns the changes of one command in the form in which a node sends them.
+// changesOfCommand returns a node's message for one command.
 func changesOfCommand(leaf uint64, at time.Duration, source string, changes ...*apiv1.ListingChange) *apiv1.ListChangesResponse {
 	return &apiv1.ListChangesResponse{Leaf: leaf, AtMs: 1 + at.Milliseconds(), Source: source, Changes: changes}
 }
 
-// If a corrected list was imported before the undo, it has to be imported again after the undo.
+// The plan warns if a later import repeated some listings, since that import must be rerun after
+// the undo.
 func TestPlanNamesImportsOfRange(t *testing.T) {
 	wrongImport := client.UndoRange{From: 51, To: 53}
 	plan, err := client.PlanOf(wrongImport,
@@ -28,11 +29,11 @@ func TestPlanNamesImportsOfRange(t *testing.T) {
 		t.Errorf("%+v: want one listing that another import has repeated a minute later", plan)
 	}
 	if plan.Precision != 833 || plan.PrecisionAfter != 500 {
-		t.Errorf("the precision changes from %d to %d, want 833 and 500", plan.Precision, plan.PrecisionAfter)
+		t.Errorf("got precision %d and %d, want 833 and 500", plan.Precision, plan.PrecisionAfter)
 	}
 }
 
-// Two imports are undone in the order from the newest to the oldest.
+// Overlapping imports must be undone newest first.
 func TestPlanNamesImportToUndoFirst(t *testing.T) {
 	plan, err := client.PlanOf(client.UndoRange{From: 66, To: 67},
 		changesOfCommand(66, 0, "a", listingChange("66.0", "created", "active", "", 68), listingChange("66.1", "created", "active", "", 66)),

@@ -13,15 +13,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UndoRun carries out an [UndoPlan]. If it is interrupted, it can be run again with a new plan of
-// the same range.
+// UndoRun executes an [UndoPlan]. After an interruption, run it again with a fresh plan for the
+// same range.
 type UndoRun struct {
-	// To signs and sends the commands. To undo changes of another institution, it needs as many
-	// keys of the hub as the threshold demands.
+	// To signs and sends the commands. Undoing another institution's changes requires the hub's
+	// threshold of keys.
 	To Sender
-	// InFlight is the number of commands that are sent at the same time; zero means 8.
+	// InFlight limits concurrent commands. Zero means 8.
 	InFlight int
-	// Progress, if set, is called with the number of listings for which the network has answered.
+	// Progress, if set, is called with the number of listings processed so far.
 	Progress func(done int)
 
 	mu        sync.Mutex
@@ -29,28 +29,27 @@ type UndoRun struct {
 	result    UndoResult
 	draft     error // a [DraftedError] if the commands go into a draft
 	postponed []postponedUndo
-	isLastTry bool // refused listings are not sent again
+	isLastTry bool // do not postpone any more listings
 }
 
-// postponedUndo is a listing that the network refuses for now, because a new listing of the same
-// subject is still current. It is sent again when all new listings have ended. The field counter is
-// the number in the result that then counts the listing.
+// postponedUndo is a listing that cannot be restored yet, because a new listing of the same subject
+// is still current. It is retried after all new listings have ended. counter points to the result
+// field to increment on success.
 type postponedUndo struct {
 	id      risk.ListingID
 	counter *int
 }
 
-// UndoResult has the numbers of reports by their outcome. A case with several identifiers is one
-// report.
+// UndoResult counts reports by outcome. A report with several identifiers counts once.
 type UndoResult struct {
-	Ended     int // reports that were ended; also those suspended or resumed
-	Restored  int // reports that have their earlier content again
-	Returned  int // reports that are in force again
-	Unchanged int // reports that an earlier undo has already changed
-	// Refused is the number of reports that the network has refused to change, by reason.
+	Ended     int // ended; for Suspend, suspended or resumed
+	Restored  int // reverted to their earlier content
+	Returned  int // reinstated after being lifted
+	Unchanged int // already undone
+	// Refused counts the network's refusals by reason.
 	Refused map[risk.Refusal]int
-	// Unanswered is the number of reports without an answer when the undo was interrupted. The network may have changed
-	// them.
+	// Unanswered counts the reports that were in flight when the undo was interrupted. They may or
+	// may not have changed.
 	Unanswered int
 	// Size is the ledger size after the last outcome.
 	Size uint64
@@ -65,8 +64,8 @@ func (r *UndoResult) Done() int {
 	return n
 }
 
-// Undo takes the changes of a plan back. The hub can set abuse, and each report then counts as an
-// error of its reporter.
+// Undo reverts the changes in a plan. If the hub sets abuse, each report counts as an error against
+// its reporter.
 func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: abuse, Listings: ids})
@@ -75,32 +74,32 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, abuse bool) (UndoResult
 	if abuse {
 		toEnd = slices.Concat(toEnd, p.endedEarlier)
 	}
-	parts := []struct {
+	steps := []struct {
 		ids     []risk.ListingID
 		counter *int
-	}{{toEnd, &u.result.Ended}, {p.toRestore, &u.result.Restored}, {p.toReturn, &u.result.Returned}}
-	for _, part := range parts {
-		if err := u.sendAll(ctx, part.ids, part.counter, send); err != nil {
+	}{{toEnd, &u.result.Ended}, {p.toRestore, &u.result.Restored}, {p.toReinstate, &u.result.Returned}}
+	for _, step := range steps {
+		if err := u.sendAll(ctx, step.ids, step.counter, send); err != nil {
 			return u.result, err
 		}
 	}
 	u.isLastTry = true
-	for _, part := range parts {
+	for _, step := range steps {
 		var ids []risk.ListingID
 		for _, listing := range u.postponed {
-			if listing.counter == part.counter {
+			if listing.counter == step.counter {
 				ids = append(ids, listing.id)
 			}
 		}
-		if err := u.sendAll(ctx, ids, part.counter, send); err != nil {
+		if err := u.sendAll(ctx, ids, step.counter, send); err != nil {
 			return u.result, err
 		}
 	}
 	return u.result, u.draft
 }
 
-// EndAsErrors ends the new listings under a protocol before [UndoProtocol]. Each listing counts as
-// an error of its reporter.
+// EndAsErrors is the fallback for protocols before [UndoProtocol]. It only ends the new listings,
+// and each counts as an error against its reporter.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items, bodies := liftItems(risk.LiftError, "The import was a mistake.", ids)
@@ -109,8 +108,8 @@ func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, err
 	return u.result, cmp.Or(err, u.draft)
 }
 
-// Suspend suspends the listings whose content is from the range. If op is [risk.ItemResume], it
-// resumes them. Only the hub can do this, and one of its keys is enough.
+// Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
+// requires a single key of the hub.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
 	ids := p.inForce
 	if op == risk.ItemResume {
@@ -128,26 +127,26 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 	return u.result, cmp.Or(err, u.draft)
 }
 
-// sendUndo sends an undo. The network refuses some cases if the command changes too many listings.
-// sendUndo sends these cases again in small commands.
+// sendUndo sends one Undo command. Listings that the network refuses because the command is too
+// large are retried in smaller batches.
 func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, error) {
 	receipt, err := u.To.Do(ctx, p, nil, nil)
 	if err != nil || len(p.Listings) <= safeBatchSize || len(receipt.Outcomes) != len(p.Listings) {
 		return receipt, err
 	}
 	var retries []int
-	for i, out := range receipt.Outcomes {
-		if out.Refusal == risk.TooMany.String() {
+	for i, outcome := range receipt.Outcomes {
+		if outcome.Refusal == risk.TooMany.String() {
 			retries = append(retries, i)
 		}
 	}
 	for indexes := range slices.Chunk(retries, safeBatchSize) {
-		part := *p
-		part.Listings = nil
+		retry := *p
+		retry.Listings = nil
 		for _, i := range indexes {
-			part.Listings = append(part.Listings, p.Listings[i])
+			retry.Listings = append(retry.Listings, p.Listings[i])
 		}
-		retryReceipt, err := u.To.Do(ctx, &part, nil, nil)
+		retryReceipt, err := u.To.Do(ctx, &retry, nil, nil)
 		if err != nil || len(retryReceipt.Outcomes) != len(indexes) {
 			return receipt, err
 		}
@@ -159,20 +158,19 @@ func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, e
 	return receipt, nil
 }
 
-// sendAll sends a command for every [risk.MaxItems] listings. It sends several commands at the same
-// time.
+// sendAll sends ids in concurrent batches of [risk.MaxItems].
 func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *int, send func(context.Context, []risk.ListingID) (*apiv1.Receipt, error)) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(cmp.Or(u.InFlight, defaultInFlight))
 	isInterrupted := false
-	for part := range slices.Chunk(ids, risk.MaxItems) {
+	for batch := range slices.Chunk(ids, risk.MaxItems) {
 		if isInterrupted = groupCtx.Err() != nil; isInterrupted {
 			break
 		}
 		group.Go(func() error {
-			sendCtx, stop := extendContext(groupCtx, receiptWait)
-			defer stop()
-			receipt, err := send(sendCtx, part)
+			sendCtx, cancel := extendContext(groupCtx, receiptWait)
+			defer cancel()
+			receipt, err := send(sendCtx, batch)
 			if isDrafted(err) {
 				u.mu.Lock()
 				defer u.mu.Unlock()
@@ -181,11 +179,11 @@ func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *in
 			}
 			if err != nil {
 				if sendCtx.Err() != nil {
-					u.countUnanswered(len(part))
+					u.countUnanswered(len(batch))
 				}
 				return err
 			}
-			return u.countOutcomes(part, counter, receipt)
+			return u.countOutcomes(batch, counter, receipt)
 		})
 	}
 	err := group.Wait()
@@ -208,14 +206,14 @@ func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *api
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	postponedBefore := len(u.postponed)
-	for i, out := range receipt.Outcomes {
-		refusal, _ := risk.ParseRefusal(out.Refusal)
+	for i, outcome := range receipt.Outcomes {
+		refusal, _ := risk.ParseRefusal(outcome.Refusal)
 		switch {
 		case refusal == risk.AlreadyExists && !u.isLastTry:
 			u.postponed = append(u.postponed, postponedUndo{ids[i], counter})
-		case out.Status == risk.Unchanged.String(), refusal == risk.NothingToDo:
+		case outcome.Status == risk.Unchanged.String(), refusal == risk.NothingToDo:
 			u.result.Unchanged++
-		case out.Status == risk.Refused.String():
+		case outcome.Status == risk.Refused.String():
 			if u.result.Refused == nil {
 				u.result.Refused = map[risk.Refusal]int{}
 			}

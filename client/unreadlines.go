@@ -9,16 +9,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// If some lines of a list cannot be read, the import cannot find out which subjects the list no
-// longer has, because an unreadable line may name any of them. So it lifts no listings of missing
-// subjects.
+// A sync normally lifts the listings that are missing from the file. An unreadable line could refer
+// to any of them, so if there is one, no missing listing is lifted.
 
-// UnreadError means that lines of the file could not be read. Because of this, the import has not
-// lifted the listings that are missing in the file.
+// UnreadError means that a sync did not lift the missing listings, because some lines were
+// unreadable.
 type UnreadError struct {
-	Lines   []int // numbers of the first such lines
+	Lines   []int // the first few line numbers
 	Count   int
-	Dropped int // number of listings that the other lines do not name
+	Dropped int // listings that would have been lifted
 }
 
 func (e *UnreadError) Error() string {
@@ -29,18 +28,17 @@ func (e *UnreadError) Error() string {
 	return fmt.Sprintf("sync: nothing was lifted, because some lines that may name a listed subject could not be read: %s. The other lines do not name %d current listings; correct the lines and import the list again", lines, e.Dropped)
 }
 
-// maxShownLines is the largest number of lines that the error names.
+// maxShownLines limits the line numbers in the error.
 const maxShownLines = 10
 
-// unreadLines are the lines of a file that may name an unknown subject.
+// unreadLines tracks the rejected lines that might contain an identifier.
 type unreadLines struct {
 	lines []int
 	count int
 }
 
-// recordUnread records a rejected row if it may name an unknown subject. It ignores rows of
-// published lists: an identifier that cannot be listed now could not be listed earlier either, so
-// there is no listing of it.
+// recordUnread records a rejected row if it might contain an identifier. It ignores sanctions
+// lists, where an entry that is rejected now was rejected before too, and so has no listing.
 func (run *importRun) recordUnread(rows *RowReader, row Row) {
 	if rows.Published() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
@@ -53,7 +51,8 @@ func (run *importRun) recordUnread(rows *RowReader, row Row) {
 // numberedKinds are the kinds whose identifiers nearly always have several digits.
 const numberedKinds = risk.KindSet(1<<risk.KindPhone | 1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindIP)
 
-// mayHaveIdentifier reports whether a text may have an identifier. Remarks below a table have none: 共2条, 制表人：王芳.
+// mayHaveIdentifier reports whether text could contain an identifier, as opposed to a footer such
+// as "2 rows".
 func mayHaveIdentifier(text string) bool {
 	digits := 0
 	for _, r := range text {
@@ -64,8 +63,9 @@ func mayHaveIdentifier(text string) bool {
 	return digits > 3 || strings.ContainsAny(text, "@/:.*")
 }
 
-// hasIdentifier reports whether a record has an identifier that is not a placeholder such as NULL. A masked
-// identifier counts, because an earlier version of the list may have had it unmasked.
+// hasIdentifier reports whether a record contains an identifier other than a placeholder such as
+// NULL. A masked identifier counts, because an earlier version of the list may have had it
+// unmasked.
 func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 	for i, c := range columns {
 		kind, err := risk.ParseKind(c.Field)
@@ -86,11 +86,11 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 	return false
 }
 
-// setFields sets the fields of a report from the cells of a record. After a cell with an error, it
-// continues with the next cell. The result isKnown is false if the error is in a field that decides
-// which listing the record is about.
-func (r *Report) setFields(columns []Column, cells []string) (isKnown bool, err error) {
-	isKnown = true
+// setFields sets the report's fields from a record, continuing after errors and returning the
+// first. isIdentified is false if an invalid field is needed to tell which listing the record
+// refers to.
+func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool, err error) {
+	isIdentified = true
 	for i, c := range columns {
 		fieldErr := r.Set(c.Field, cells[i])
 		if fieldErr == nil {
@@ -101,8 +101,8 @@ func (r *Report) setFields(columns []Column, cells []string) (isKnown bool, err 
 		}
 		switch _, kindErr := risk.ParseKind(c.Field); {
 		case kindErr == nil, c.Field == "value", c.Field == "chain", c.Field == "code", c.Field == "list", c.Field == "origin":
-			isKnown = false
+			isIdentified = false
 		}
 	}
-	return isKnown, err
+	return isIdentified, err
 }

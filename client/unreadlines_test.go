@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A line that cannot be read may name a subject that is listed.
+// An unreadable line could refer to a subject that is still listed.
 func TestSyncLiftsNothingAfterUnreadableLine(t *testing.T) {
 	const oldList = "102/6222020200112233\n102/6222020200112241\n102/6222020200112258\n"
 	for name, c := range map[string]struct {

@@ -15,15 +15,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// waitingRecord is a record of an import that has been read, but not sent.
+// waitingRecord is an import record that has been read but not yet sent.
 type waitingRecord struct {
 	Line  int
 	Text  string
 	Parts []byte // its items and bodies, encoded as a [risk.Comparison]
 }
 
-// waitingRecords keeps records in a temporary file, because a long list does not fit into memory. The records
-// have raw identifiers, for the file of rejects. So the file is encrypted with a key that only this process has.
+// waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
+// The records include their raw text, in case they are rejected, so the file is encrypted with a
+// key held only in memory.
 type waitingRecords struct {
 	file       *os.File
 	key        cipher.Block
@@ -43,20 +44,20 @@ func newWaitingRecords() (w *waitingRecords, err error) {
 	if w.file, err = os.CreateTemp("", "risknet-import-"); err != nil {
 		return nil, err
 	}
-	_ = os.Remove(w.file.Name()) // so a crash leaves no file; on Windows only close can remove it
+	_ = os.Remove(w.file.Name()) // unlink early in case of a crash; fails on Windows
 	w.buffer = bufio.NewWriterSize(cipher.StreamWriter{S: w.newStream(), W: w.file}, 64<<10)
-	w.compressor, _ = flate.NewWriter(w.buffer, flate.BestSpeed) // fails only for a wrong level
+	w.compressor, _ = flate.NewWriter(w.buffer, flate.BestSpeed) // fails only for an invalid level
 	w.encoder = gob.NewEncoder(w.compressor)
 	return w, nil
 }
 
-// newStream returns the key stream from the start of the file. Each file has its own key and is written once, so
-// the counter can begin with zero.
+// newStream returns the key stream from the start of the file. A zero IV is safe, because each key
+// is used for one file that is written once.
 func (w *waitingRecords) newStream() cipher.Stream {
 	return cipher.NewCTR(w.key, make([]byte, aes.BlockSize))
 }
 
-// add appends a record. It leaves out salts and commitments, because they cannot be compressed.
+// add appends a record. It omits the random salts and hashes, which do not compress.
 func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
 	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
 	for i := range parts.Items {
@@ -66,7 +67,7 @@ func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) err
 	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, Parts: parts.Encode()})
 }
 
-// finish writes the rest of the file. No record can be added afterwards.
+// finish flushes the file. No records can be added afterwards.
 func (w *waitingRecords) finish() error {
 	if err := w.compressor.Close(); err != nil {
 		return err
@@ -74,23 +75,24 @@ func (w *waitingRecords) finish() error {
 	return w.buffer.Flush()
 }
 
-// visit calls each for the wanted records, in their order. The first record has the number zero. Call finish before.
-func (w *waitingRecords) visit(isWanted func(number int) bool, each func(Row, []casePart) error) error {
+// visit calls fn for each wanted record, in order. Records are numbered from zero. Call finish
+// first.
+func (w *waitingRecords) visit(isWanted func(index int) bool, fn func(Row, []casePart) error) error {
 	in := cipher.StreamReader{S: w.newStream(), R: io.NewSectionReader(w.file, 0, math.MaxInt64)}
 	decoder := gob.NewDecoder(flate.NewReader(in))
-	for number := range w.count {
+	for index := range w.count {
 		var record waitingRecord
 		if err := decoder.Decode(&record); err != nil {
 			return temporaryFileError(err)
 		}
-		if !isWanted(number) {
+		if !isWanted(index) {
 			continue
 		}
 		parts, err := record.decodeParts()
 		if err != nil {
 			return temporaryFileError(err)
 		}
-		if err := each(Row{Line: record.Line, Text: record.Text}, parts); err != nil {
+		if err := fn(Row{Line: record.Line, Text: record.Text}, parts); err != nil {
 			return err
 		}
 	}
@@ -104,10 +106,10 @@ func (r *waitingRecord) decodeParts() ([]casePart, error) {
 		return nil, err
 	}
 	parts := make([]casePart, len(decoded.Items))
-	for i, own := range decoded.Items {
+	for i, item := range decoded.Items {
 		p := &parts[i]
 		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // only the first item is encoded in full
-		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = own.Op, own.Kind, own.Scope, p.body.Commit()
+		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = item.Op, item.Kind, item.Scope, p.body.Commit()
 		content, err := risk.DecodeListingBody(p.body.Data)
 		if err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ func TestRowWithAnswerNoIsNotListed(t *testing.T) {
 		}
 	}
 	if got := readList("商户编号,是否境外\n0102/1,否\n", csvOptions(t)); got != "merchant=0102/1" {
-		t.Error("the row is left out because of a question about another topic:", got)
+		t.Error("an unrelated yes/no column excluded the row:", got)
 	}
 }
 

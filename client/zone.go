@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// ParseZone reads the time zone of a table: a name such as Asia/Shanghai, an offset from UTC such
-// as +08:00, or "local" for the time zone of this machine.
+// ParseZone parses a time zone: a name such as Asia/Shanghai, a UTC offset such as +08:00, or
+// "local".
 func ParseZone(text string) (*time.Location, error) {
 	if strings.EqualFold(text, "local") {
 		return time.Local, nil
@@ -28,10 +28,9 @@ func ParseZone(text string) (*time.Location, error) {
 	return zone, nil
 }
 
-// SetZone sets the time zone of dates that name none. If it is not called, they are in the zone of
-// this machine.
+// SetZone sets the time zone for dates without one. The default is the local zone.
 func (r *Report) SetZone(zone *time.Location) { r.now = r.now.In(zone) }
 
-// ZoneName returns the name of a time zone for a person. For the zone of this machine, it finds the
-// name in the settings of the system.
+// ZoneName returns a human-readable name for a zone. For the local zone, it consults the system
+// settings.
 func ZoneName(zone *time.Location) string { return zoneName(time.Now().In(zone)) }
