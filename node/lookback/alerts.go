@@ -13,25 +13,27 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Service sends alerts to the node's own institution. An alert is a message about an earlier payment: one
-// of its subjects was listed since, a listing has ended, or the payment can go on.
+// Service streams alerts to the node's institution. An alert concerns an earlier payment. It
+// reports that a party to the payment has since been listed, that a listing has ended, or that a
+// stopped payment may now proceed.
 type Service struct {
 	apiv1.UnimplementedAlertsServer
 	keeper *Keeper
 }
 
-// NewService accepts a nil keeper. The service then answers that the node has no journal.
+// NewService returns a Service. If k is nil, the service reports that the node has no journal.
 func NewService(k *Keeper) *Service { return &Service{keeper: k} }
 
-// Alerts returns the alerts after a cursor, and how many alerts were lost before them.
-func (k *Keeper) Alerts(after uint64, limit int) (list []store.Alert, lost uint64, err error) {
+// Alerts returns up to limit alerts after a cursor. lost is the number of alerts that were
+// discarded between the cursor and the first result.
+func (k *Keeper) Alerts(after uint64, limit int) (alerts []store.Alert, lost uint64, err error) {
 	if k == nil {
 		return nil, 0, nil
 	}
 	return k.journal.Alerts(after, limit)
 }
 
-// MoreAlerts returns a channel that is closed when there are more alerts than now.
+// MoreAlerts returns a channel that is closed when a new alert is added.
 func (k *Keeper) MoreAlerts() <-chan struct{} {
 	if k == nil {
 		return nil
@@ -39,12 +41,12 @@ func (k *Keeper) MoreAlerts() <-chan struct{} {
 	return k.journal.Changed()
 }
 
-// alertsPerRead is how many alerts a stream reads from the journal at a time. It reads the next ones only
-// after these were sent, so a slow client needs little memory.
+// alertsPerRead is the number of alerts read from the journal at a time. It bounds the memory held
+// for a slow client.
 const alertsPerRead = 256
 
-// WatchAlerts sends the alerts after a cursor. If the request has follow, WatchAlerts then waits
-// for new alerts.
+// WatchAlerts sends the alerts after a cursor. If req.Follow is set, it then keeps streaming new
+// alerts.
 func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerStreamingServer[apiv1.Alert]) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
@@ -55,19 +57,19 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 	journal := s.keeper.journal
 	for after := req.After; ; {
 		changed := journal.Changed()
-		list, lost, err := journal.Alerts(after, alertsPerRead)
+		alerts, lost, err := journal.Alerts(after, alertsPerRead)
 		if err != nil {
 			return env.InternalError(err)
 		}
-		for i := range list {
-			m := alertMessage(&list[i])
-			m.Lost, lost = lost, 0
-			if err := stream.Send(m); err != nil {
+		for i := range alerts {
+			msg := alertMessage(&alerts[i])
+			msg.Lost, lost = lost, 0
+			if err := stream.Send(msg); err != nil {
 				return err
 			}
-			after = m.Cursor
+			after = msg.Cursor
 		}
-		if len(list) == alertsPerRead {
+		if len(alerts) == alertsPerRead {
 			continue
 		}
 		if !req.Follow {
@@ -84,16 +86,16 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 }
 
 func alertMessage(alert *store.Alert) *apiv1.Alert {
-	m := &apiv1.Alert{Cursor: alert.Cursor, AtMs: alert.At, What: string(alert.What), TransactionId: alert.Transaction, CheckedAtMs: alert.CheckedAt,
+	msg := &apiv1.Alert{Cursor: alert.Cursor, AtMs: alert.At, What: string(alert.What), TransactionId: alert.Transaction, CheckedAtMs: alert.CheckedAt,
 		Amount: alert.Amount, Currency: alert.Currency, AdviceThen: alert.Then.String(), AdviceNow: alert.Now.String(), Size: alert.Size,
 		Cause: string(alert.Cause)}
 	if alert.What == store.PaymentCanGoOn {
-		m.DecisionId, m.Rules, m.RulesVersion, m.RulesChange = alert.Decision, strings.Fields(alert.Rules), alert.RulesVersion, alert.RulesChange
-		return m
+		msg.DecisionId, msg.Rules, msg.RulesVersion, msg.RulesChange = alert.Decision, strings.Fields(alert.Rules), alert.RulesVersion, alert.RulesChange
+		return msg
 	}
-	m.Kind, m.Listing, m.Code, m.Level, m.List = alert.Kind.String(), alert.Listing.String(), uint32(alert.Code), uint32(alert.Level), alert.List.String()
+	msg.Kind, msg.Listing, msg.Code, msg.Level, msg.List = alert.Kind.String(), alert.Listing.String(), uint32(alert.Code), uint32(alert.Level), alert.List.String()
 	if alert.Epoch != 0 {
-		m.Token = &apiv1.AskedToken{Epoch: uint32(alert.Epoch), Token: alert.Token[:]}
+		msg.Token = &apiv1.AskedToken{Epoch: uint32(alert.Epoch), Token: alert.Token[:]}
 	}
-	return m
+	return msg
 }

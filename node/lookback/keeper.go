@@ -1,15 +1,15 @@
-// Package lookback makes alerts about payments that were answered before a listing changed. Each check
-// leaves a note in a journal: a record of the payment, its subjects and the answer. When a listing changes,
-// the keeper finds the notes about its subject, and makes alerts for the node's own institution. See
-// [store.Journal].
+// Package lookback raises alerts about past payments when the blacklist or the rules change.
 //
-// - keeper.go: checks put their notes into a queue and never wait, and the keeper writes them
-// - search.go: the applying goroutine puts the tokens that changed into the backlog and never waits
-// either, and the keeper searches the journal for them
-// - pace.go: the search pauses while an import is applied, and lets single reports go first
-// - stopped.go: after rules have changed, payments that they had stopped are answered again
-// - paid.go: finds the subjects that were in earlier payments
-// - alerts.go: the institution reads its alerts
+// Each check leaves a note in a journal (see [store.Journal]). The note records the payment, its
+// subjects and the answer. When a listing changes, the [Keeper] finds the notes about the listed
+// subject and alerts the node's institution.
+//
+//   - keeper.go: queues notes without blocking checks, and writes them to the journal
+//   - search.go: collects changed listings and searches the journal for them
+//   - pace.go: throttles the search during bulk imports
+//   - stopped.go: re-evaluates stopped payments after a rule change
+//   - paid.go: finds the subjects of earlier payments
+//   - alerts.go: streams alerts to the institution
 package lookback
 
 import (
@@ -34,13 +34,13 @@ type State interface {
 	RulesForce() (risk.RulesForce, error)
 }
 
-// Keeper keeps the journal and makes the alerts. A nil Keeper belongs to a node without a journal, and its methods do
-// nothing.
+// Keeper maintains the journal and creates alerts. If the journal is disabled, the Keeper is nil
+// and its methods do nothing.
 type Keeper struct {
 	*env.Env
 	state      State
 	checker    *check.Checker
-	writeError func() error // returns an error while the node must not write, such as with a full disk
+	writeError func() error // non-nil result forbids writes, e.g. on a full disk
 
 	journal  *store.Journal
 	queue    chan *store.Note
@@ -48,30 +48,30 @@ type Keeper struct {
 	dropped  atomic.Uint64
 	backlog  backlog
 
-	// cursorMu protects the journal's cursor. The cursor is a ledger size: the journal was searched for all
-	// changes up to this size. cursorMu is held while notes are written and examined, and while the cursor
-	// is raised. So the cursor never passes a change for which a new note was not examined.
+	// cursorMu guards the journal's cursor, the ledger size up to which all changes have been
+	// searched for. It is held while new notes are written and examined, so that the cursor cannot
+	// pass a change that those notes have not been compared with.
 	cursorMu sync.Mutex
 }
 
 const (
-	// maxQueuedNotes is the capacity of the queue. A note has about a kilobyte.
+	// maxQueuedNotes is the capacity of the queue. A note takes about 1 kB.
 	maxQueuedNotes = 4096
 	// maxAlerts is how many alerts the journal keeps, about 300 bytes each.
 	maxAlerts = 100_000
-	// maxTransactionIDBytes is how many bytes of a transaction id are kept.
+	// maxTransactionIDBytes is the length to which transaction IDs are truncated.
 	maxTransactionIDBytes = risk.MaxNameBytes
 )
 
 // Open opens the journal in the node's data directory. It returns nil if the settings turn the
 // journal off.
 func Open(e *env.Env, state State, checker *check.Checker, writeError func() error) (*Keeper, error) {
-	c := &e.Config.Journal
-	if c.Keep == 0 || c.Bytes == 0 {
+	settings := &e.Config.Journal
+	if settings.Keep == 0 || settings.Bytes == 0 {
 		return nil, nil
 	}
 	journal, err := store.OpenJournal(filepath.Join(e.Config.Data, "journal"), store.JournalOptions{
-		Logger: e.Log, Keep: c.Keep.Milliseconds(), Bytes: c.Bytes, Alerts: maxAlerts, First: uint64(e.Now().UnixMicro())})
+		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes, Alerts: maxAlerts, First: uint64(e.Now().UnixMicro())})
 	if err != nil {
 		return nil, err
 	}
@@ -81,10 +81,11 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	return k, nil
 }
 
-// Record queues a note about a check, if this node's own institution has asked for the check. Other
-// institutions whose checks this node answers have to record these checks themselves. If the journal cannot
-// keep up, Record drops the note and returns true, because an answer never waits for the journal. The
-// caller counts dropped notes with [Keeper.CountDropped].
+// Record queues a note about a check. It ignores checks made on behalf of other institutions, which
+// must keep their own records.
+//
+// Record never blocks. If the queue is full, it drops the note and returns true. The caller should
+// then call [Keeper.CountDropped].
 func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 	if k == nil || caller.Institution != k.Institution() ||
 		!slices.ContainsFunc(q.Subjects, func(s check.Subject) bool { return len(s.Asked) > 0 }) {
@@ -105,7 +106,7 @@ func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdi
 	}
 }
 
-// CountDropped counts notes that Record has dropped.
+// CountDropped adds to the count of dropped notes.
 func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 
 // fillNote copies data from a check into a note. The note shares no memory with the check.
@@ -128,7 +129,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		return nil
 	}
 	var group sync.WaitGroup
-	group.Go(func() { k.keepJournal(ctx) })
+	group.Go(func() { k.writeLoop(ctx) })
 	k.searchChanges(ctx)
 	group.Wait()
 	return nil
@@ -137,27 +138,28 @@ func (k *Keeper) Run(ctx context.Context) error {
 const (
 	// maxNotesPerBatch is the maximum number of notes that the keeper writes at a time.
 	maxNotesPerBatch = 512
-	// minTimePerNote limits writing to 5,000 notes a second. Writing a note takes at least as much
-	// processor time as ten checks. If checks come faster than that for longer than the queue lasts, they
-	// need the processor more than the journal does.
+	// minTimePerNote limits writing to 5,000 notes a second. Writing a note costs at least as much
+	// CPU as ten checks, so under sustained overload it is better to drop notes than to slow down
+	// checks.
 	minTimePerNote = 200 * time.Microsecond
 )
 
-// pauseFactor limits writing to a tenth of the time. On a machine that is busy with checks, writing takes longer, so
-// notes are written at half the pace or less.
+// pauseFactor limits writing to a tenth of the wall time. On a busy machine each write takes
+// longer, so the rate of notes drops further.
 const pauseFactor = 10
 
-// maxPause limits the pause after a slow write, such as one during which the disk did not respond. During a longer
-// pause, the queue would be full and more notes would be dropped.
+// maxPause caps the pause after a very slow write, such as a disk stall. A longer pause would
+// overflow the queue.
 const maxPause = 5 * time.Second
 
-// notePause returns how long to pause after a batch of notes that took this long to write.
-func notePause(notes int, duration time.Duration) time.Duration {
-	return min(maxPause, max(time.Duration(notes)*minTimePerNote, pauseFactor*duration)-duration)
+// notePause returns how long to pause after writing a batch.
+func notePause(noteCount int, elapsed time.Duration) time.Duration {
+	return min(maxPause, max(time.Duration(noteCount)*minTimePerNote, pauseFactor*elapsed)-elapsed)
 }
 
-// keepJournal writes the queued notes in batches, and removes old notes.
-func (k *Keeper) keepJournal(ctx context.Context) {
+// writeLoop writes the queued notes in batches. It also writes when idle, which lets the journal
+// remove old notes.
+func (k *Keeper) writeLoop(ctx context.Context) {
 	examiner := k.newExaminer()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -170,7 +172,7 @@ func (k *Keeper) keepJournal(ctx context.Context) {
 		case note := <-k.queue:
 			batch = append(batch, note)
 		}
-		batch = k.takeQueued(batch)
+		batch = k.drainQueue(batch)
 		started := time.Now()
 		if err := k.write(batch, examiner); err != nil {
 			k.dropped.Add(uint64(len(batch)))
@@ -185,8 +187,8 @@ func (k *Keeper) keepJournal(ctx context.Context) {
 	}
 }
 
-// takeQueued moves queued notes into a batch. Only one goroutine may call it.
-func (k *Keeper) takeQueued(batch []*store.Note) []*store.Note {
+// drainQueue moves queued notes into batch. It must not be called concurrently.
+func (k *Keeper) drainQueue(batch []*store.Note) []*store.Note {
 	for len(batch) < maxNotesPerBatch && len(k.queue) > 0 {
 		batch = append(batch, <-k.queue)
 	}
@@ -199,17 +201,19 @@ func (k *Keeper) Flush() error {
 		return nil
 	}
 	for examiner := k.newExaminer(); len(k.queue) > 0; {
-		if err := k.write(k.takeQueued(nil), examiner); err != nil {
+		if err := k.write(k.drainQueue(nil), examiner); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// write writes a batch. If a listing has changed between a check and the writing of its note, the search
-// for that change did not find the note. So write examines each note whose answer is older than the state
-// that checks use now. Journal.Write first sets the cursor back to the smallest ledger size of these
-// answers. So after a crash, the next start examines all notes.
+// write adds a batch of notes to the journal.
+//
+// If a listing changed while a note was queued, the search for that change has missed the note. So
+// write examines every note whose answer predates the current ledger size. To cover a crash in
+// between, Journal.Write first rewinds the cursor to the oldest of these answers, which makes the
+// next start examine all notes.
 func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))
@@ -218,7 +222,7 @@ func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 	k.cursorMu.Lock()
 	defer k.cursorMu.Unlock()
 	defer func() {
-		if err != nil { // some notes may be written but not examined
+		if err != nil { // some notes may have been written but not examined
 			k.backlog.add(0, true)
 		}
 	}()
@@ -227,13 +231,13 @@ func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
 		return err
 	}
 	size := k.checker.Load().Head.Size
-	var outdated []uint64
+	var outdatedIDs []uint64
 	for _, note := range batch {
 		if note.Since < size {
-			outdated = append(outdated, note.ID)
+			outdatedIDs = append(outdatedIDs, note.ID)
 		}
 	}
-	if err := k.journal.SearchNotes(outdated, examiner.examine); err != nil {
+	if err := k.journal.SearchNotes(outdatedIDs, examiner.examine); err != nil {
 		return err
 	}
 	return k.journal.SetCursor(cursor)
@@ -272,7 +276,7 @@ func (k *Keeper) OldestNoteAge() time.Duration {
 	return k.Now().Sub(time.UnixMilli(oldest))
 }
 
-// UnsearchedLeaves returns the number of new ledger entries for whose changes the journal was not searched
+// UnsearchedLeaves returns the number of ledger entries that the journal search has not processed
 // yet.
 func (k *Keeper) UnsearchedLeaves() float64 {
 	if k == nil {

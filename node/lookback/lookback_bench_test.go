@@ -21,7 +21,7 @@ func BenchmarkCheckAndItsNote(b *testing.B) {
 			journal := d.keeper
 			ctx, stop := context.WithCancel(context.Background())
 			done := make(chan struct{})
-			go func() { d.keeper.keepJournal(ctx); close(done) }()
+			go func() { d.keeper.writeLoop(ctx); close(done) }()
 			defer func() { stop(); <-done }()
 			if mode == "off" {
 				stop()

@@ -26,10 +26,13 @@ const (
 	otherPhone = "13900139000"
 )
 
-// Each check leaves a note, a record of the payment and the answer, in the journal. An expected alert is
-// written as CHANGE TRANSACTION EARLIER-ADVICE CURRENT-ADVICE. The number before the alerts is the cursor
-// after which they come.
-func TestLaterListingMakesOneAlert(t *testing.T) {
+// Each check records a note about the payment in the journal. Listing the payee later creates an
+// alert.
+//
+// wantAlerts takes a cursor and the alerts expected after it, in this format:
+//
+//	CHANGE TRANSACTION EARLIER-ADVICE CURRENT-ADVICE
+func TestLaterListingCreatesOneAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", otherPhone)
@@ -37,43 +40,44 @@ func TestLaterListingMakesOneAlert(t *testing.T) {
 	node.wantAlerts(0)
 	id := node.reportPhones(node.Members[0], 1, phone)
 	node.searchOnce()
-	last := node.wantAlerts(0, "listed T-1 allow step_up")
-	a := node.alerts(0)[0]
-	if a.Kind != "phone" || a.Listing != id.String() || a.Code != 12 || a.Level != 1 || a.List != "black" || a.Amount != 9900 ||
-		a.Currency != "CNY" || a.CheckedAtMs != node.At.UnixMilli() || a.Size != node.Store.Head().Size {
-		t.Errorf("the alert is %v", a)
+	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
+	alert := node.alerts(0)[0]
+	if alert.Kind != "phone" || alert.Listing != id.String() || alert.Code != 12 || alert.Level != 1 || alert.List != "black" || alert.Amount != 9900 ||
+		alert.Currency != "CNY" || alert.CheckedAtMs != node.At.UnixMilli() || alert.Size != node.Store.Head().Size {
+		t.Errorf("got unexpected alert %v", alert)
 	}
 	node.keeper.backlog.add(0, true)
 	node.searchOnce()
-	node.wantAlerts(last)
+	node.wantAlerts(cursor)
 }
 
-func TestLiftMakesAlertAndExpiryDoesNot(t *testing.T) {
+func TestLiftCreatesAlertAndExpiryDoesNot(t *testing.T) {
 	node := newTestNode(t)
-	lifted := node.reportPhones(node.Members[0], 1, phone)
+	id := node.reportPhones(node.Members[0], 1, phone)
 	node.checkPayment("member", "T-1", phone)
 	node.checkPayment("member", "T-2", phone)
 	node.searchOnce()
 	node.wantAlerts(0)
-	node.lift(node.Members[0], lifted)
+	node.lift(node.Members[0], id)
 	node.searchOnce()
-	last := node.wantAlerts(0, "lifted T-1 step_up allow", "lifted T-2 step_up allow")
+	cursor := node.wantAlerts(0, "lifted T-1 step_up allow", "lifted T-2 step_up allow")
 
 	node.reportPhones(node.Members[0], 1, otherPhone)
 	node.checkPayment("member", "T-3", otherPhone)
 	node.searchOnce()
-	node.At = node.At.Add(25 * time.Hour) // the listing has expired, at the time in the answer
+	node.At = node.At.Add(25 * time.Hour) // past the listing's expiry
 	node.keeper.backlog.add(0, true)
 	node.searchOnce()
-	node.wantAlerts(last)
+	node.wantAlerts(cursor)
 }
 
-// Money must not be released because a listing is suspended, as the hub can resume the listing.
-func TestAlertNamesCauseOfLift(t *testing.T) {
+// An alert must distinguish a suspended listing from a removed listing. A suspension can be
+// reversed, so the money must not be released yet.
+func TestAlertReportsCauseOfLift(t *testing.T) {
 	node := newTestNode(t)
 	for _, c := range []struct {
-		cause string
-		end   func(risk.ListingID)
+		cause      string
+		endListing func(risk.ListingID)
 	}{
 		{"suspended", func(id risk.ListingID) { node.Change(node.Hub, risk.ItemSuspend, 0, id) }},
 		{"lifted_error", func(id risk.ListingID) { node.lift(node.Members[0], id) }},
@@ -86,36 +90,36 @@ func TestAlertNamesCauseOfLift(t *testing.T) {
 		id := node.reportPhones(reporter, 1, number)
 		node.checkPayment("member", c.cause, number)
 		node.searchOnce()
-		c.end(id)
+		c.endListing(id)
 		node.searchOnce()
 		list := node.alerts(0)
-		a := list[len(list)-1]
-		if a.TransactionId != c.cause || a.What != "lifted" || a.AdviceNow != "allow" || a.Cause != c.cause || a.Token.GetEpoch() == 0 || len(a.Token.GetToken()) != len(risk.Token{}) {
-			t.Errorf("%s: the alert is %v", c.cause, a)
+		alert := list[len(list)-1]
+		if alert.TransactionId != c.cause || alert.What != "lifted" || alert.AdviceNow != "allow" || alert.Cause != c.cause || alert.Token.GetEpoch() == 0 || len(alert.Token.GetToken()) != len(risk.Token{}) {
+			t.Errorf("%s: got unexpected alert %v", c.cause, alert)
 		}
 	}
 }
 
-func TestStricterListingMakesAlert(t *testing.T) {
+func TestStricterListingCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.reportPhones(node.Members[0], 2, phone)
 	node.checkPayment("member", "T-1", phone)
 	node.searchOnce()
 	node.reportPhones(node.Members[0], 1, phone)
 	node.searchOnce()
-	last := node.wantAlerts(0, "risen T-1 step_up step_up")
+	cursor := node.wantAlerts(0, "risen T-1 step_up step_up")
 	node.reportPhones(node.Members[1], 1, phone)
 	node.searchOnce()
-	node.wantAlerts(last, "risen T-1 step_up deny", "listed T-1 step_up deny")
+	node.wantAlerts(cursor, "risen T-1 step_up deny", "listed T-1 step_up deny")
 }
 
-func TestListingBeforeQueuedNoteMakesAlert(t *testing.T) {
+func TestListingWhileNoteIsQueuedCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.searchOnce()
 	node.checkPayment("member", "T-1", phone) // its note is still in the queue
 	node.reportPhones(node.Members[0], 1, phone)
 	if keys, _, _ := node.keeper.backlog.take(); len(keys) != 1 {
-		t.Fatalf("%d tokens are in the backlog", len(keys))
+		t.Fatalf("got %d tokens in the backlog, want 1", len(keys))
 	}
 	node.writeNotes()
 	node.wantAlerts(0, "listed T-1 allow step_up")
@@ -127,12 +131,12 @@ func TestStoppingNodeWritesQueuedNotes(t *testing.T) {
 		node.checkPayment("member", fmt.Sprint("T-", i), phone)
 	}
 	if err := node.keeper.Flush(); err != nil || node.keeper.Stats().Notes != maxNotesPerBatch+1 {
-		t.Errorf("%d notes, %v", node.keeper.Stats().Notes, err)
+		t.Errorf("got %d notes and error %v, want all notes written", node.keeper.Stats().Notes, err)
 	}
 }
 
-// A node stops before it has searched for all changes. The next start searches for them, repeats no alert, and
-// continues with the cursor.
+// The node stops with searches pending. After a restart it completes them without repeating any
+// alert.
 func TestRestartMissesAndRepeatsNoAlert(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
@@ -140,31 +144,31 @@ func TestRestartMissesAndRepeatsNoAlert(t *testing.T) {
 	node.searchOnce()
 	node.reportPhones(node.Members[0], 1, phone)
 	node.searchOnce()
-	last := node.wantAlerts(0, "listed T-1 allow step_up")
+	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
 	node.reportPhones(node.Members[0], 1, otherPhone)
 
 	node.close()
 	node.open()
 	if _, searchAll, _ := node.keeper.backlog.take(); !searchAll {
-		t.Error("the node stopped before it had searched for all changes, and does not search the whole journal now")
+		t.Error("want a full search after a restart with searches pending")
 	}
 	node.keeper.Resume(node.Store.Head().Size)
 	node.wantAlerts(0, "listed T-1 allow step_up")
 	node.searchOnce()
-	last = node.wantAlerts(last, "listed T-2 allow step_up")
+	cursor = node.wantAlerts(cursor, "listed T-2 allow step_up")
 
 	node.close()
 	node.open()
 	if _, searchAll, _ := node.keeper.backlog.take(); searchAll {
-		t.Error("the node had searched for all changes, and searches the whole journal again")
+		t.Error("want no full search after a clean restart")
 	}
 	node.keeper.backlog.add(0, true)
 	node.searchOnce()
-	node.wantAlerts(last)
+	node.wantAlerts(cursor)
 }
 
-// A listing changes between a check and the writing of its note. The node crashes after it has written the note and
-// before it has examined the note.
+// A listing changes while a note is queued. The node crashes after writing the note but before
+// examining it.
 func TestNoteIsExaminedAfterCrash(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
@@ -182,14 +186,15 @@ func TestNoteIsExaminedAfterCrash(t *testing.T) {
 	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
-// A node that is rebuilt applies old commands first. In these old states, the listings of its notes do not exist yet.
-func TestRebuiltNodeMakesNoFalseAlerts(t *testing.T) {
+// A rebuilt node replays the ledger from the start. It must not mistake the listings that it has
+// not replayed yet for removed listings.
+func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", phone)
 	node.searchOnce()
 	node.reportPhones(node.Members[0], 1, phone)
 	node.searchOnce()
-	last := node.wantAlerts(0, "listed T-1 allow step_up")
+	cursor := node.wantAlerts(0, "listed T-1 allow step_up")
 
 	if err := node.Store.Close(); err != nil {
 		t.Fatal(err)
@@ -203,23 +208,23 @@ func TestRebuiltNodeMakesNoFalseAlerts(t *testing.T) {
 	node.open()
 	node.keeper.backlog.add(0, true)
 	node.searchOnce()
-	node.wantAlerts(last)
+	node.wantAlerts(cursor)
 }
 
 func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 	node := newTestNode(t)
 	for name, c := range map[string]struct {
-		transaction store.Cut
-		searchAll   bool
+		tx        store.Cut
+		searchAll bool
 	}{
 		"a policy":     {store.Cut{PolicyChanged: true}, true},
 		"a protection": {store.Cut{ProtectionsChanged: true}, true},
 		"a rule set":   {store.Cut{RulesChanged: true}, false},
 	} {
 		node.keeper.backlog.take()
-		node.keeper.Absorb(&c.transaction)
+		node.keeper.Absorb(&c.tx)
 		if _, searchAll, _ := node.keeper.backlog.take(); searchAll != c.searchAll {
-			t.Errorf("%s: the whole journal is searched: %v", name, searchAll)
+			t.Errorf("%s: got searchAll = %v, want the opposite", name, searchAll)
 		}
 	}
 }
@@ -246,7 +251,7 @@ func TestFullQueueDropsAndCountsNotes(t *testing.T) {
 	node.keeper.queue = make(chan *store.Note, 3)
 	for i := range 10 {
 		if got := node.checkPayment("member", fmt.Sprint("T-", i), phone).Advice; got != "allow" {
-			t.Fatalf("check %d is answered %s", i, got)
+			t.Fatalf("check %d: got %s, want allow", i, got)
 		}
 	}
 	if dropped := node.keeper.Dropped(); dropped != 7 {
@@ -264,18 +269,18 @@ func TestNearlyFullDiskDropsNotes(t *testing.T) {
 	node.checkPayment("member", "T-1", phone)
 	node.writeNotes()
 	if s := node.keeper.Stats(); s.Notes != 0 || node.keeper.Dropped() != 1 {
-		t.Errorf("%d notes, %d dropped", s.Notes, node.keeper.Dropped())
+		t.Errorf("got %d notes and %d dropped, want 0 and 1", s.Notes, node.keeper.Dropped())
 	}
 }
 
-func TestOnlyChecksOfOwnInstitutionAreNoted(t *testing.T) {
+func TestChecksOfOtherInstitutionsAreNotRecorded(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("guest", "T-1", phone)
 	node.checkPayment("member", "T-2", phone)
 	node.checkWithTokens("member", "T-3", phone)
 	node.searchOnce()
 	if notes := node.keeper.Stats().Notes; notes != 2 {
-		t.Errorf("%d notes are kept, want the two of the own institution: one with an identifier, one with tokens", notes)
+		t.Errorf("got %d notes, want 2 (T-2 and T-3)", notes)
 	}
 }
 
@@ -289,8 +294,8 @@ func TestNoIdentifierReachesTheDisk(t *testing.T) {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		text, err := os.ReadFile(path)
-		content = append(content, text...)
+		data, err := os.ReadFile(path)
+		content = append(content, data...)
 		return err
 	})
 	if err != nil {
@@ -314,12 +319,12 @@ func TestAlertsWithoutJournalAreRefused(t *testing.T) {
 	node.reportPhones(node.Members[0], 1, phone)
 	err := NewService(node.keeper).WatchAlerts(&apiv1.WatchAlertsRequest{}, &alertStream{ctx: context.Background()})
 	if status.Code(err) != codes.FailedPrecondition {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want FailedPrecondition", err)
 	}
 }
 
-// A new listing must protect payments at all nodes before this node searches its journal. Otherwise, the search could
-// take processor time from nodes that still have to apply the listing.
+// The journal search is delayed, so that it does not compete for CPU with nodes that still have to
+// apply the new listing.
 func TestSearchWaitsForOtherNodes(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1", "13800000001")
@@ -329,17 +334,17 @@ func TestSearchWaitsForOtherNodes(t *testing.T) {
 	done := make(chan struct{})
 	go func() { node.keeper.searchChanges(ctx); close(done) }()
 	defer func() { stop(); <-done }()
-	more, started := node.keeper.journal.Changed(), time.Now()
+	alertAdded, started := node.keeper.journal.Changed(), time.Now()
 	node.reportPhones(node.Members[0], 1, "13800000001")
-	<-more
+	<-alertAdded
 	if elapsed := time.Since(started); elapsed < searchDelay {
 		t.Fatalf("the alert came after %v", elapsed)
 	}
 }
 
-// Checks, new listings and a waiting reader run at the same time, as in a node. The institution must learn exactly
-// once that a payee is listed: from the answer or from an alert.
-func TestConcurrentListingsMakeOneAlertPerPayment(t *testing.T) {
+// Checks, new listings and an alert stream run concurrently. The institution must learn exactly
+// once that a payee is listed, either from the answer or from an alert.
+func TestConcurrentListingsCreateOneAlertPerPayment(t *testing.T) {
 	node := newTestNode(t)
 	ctx, stop := context.WithCancel(await.Context(t))
 	var running, checks sync.WaitGroup
@@ -371,9 +376,9 @@ func TestConcurrentListingsMakeOneAlertPerPayment(t *testing.T) {
 		_ = NewService(node.keeper).WatchAlerts(&apiv1.WatchAlertsRequest{Follow: true}, stream)
 	}
 	stopReading()
-	for transaction, count := range alerts {
+	for tx, count := range alerts {
 		if count != 1 {
-			t.Errorf("%s was reported %d times", transaction, count)
+			t.Errorf("%s was reported %d times", tx, count)
 		}
 	}
 	if len(alerts) != payments {
@@ -381,31 +386,31 @@ func TestConcurrentListingsMakeOneAlertPerPayment(t *testing.T) {
 	}
 }
 
-// Under another policy, a listing had a milder advice for a while. Now it has the same advice again
-// as in the payment's answer, so there must be no alert.
-func TestListingThatAdvisesAsAnsweredMakesNoAlert(t *testing.T) {
+// A policy change softened a listing's advice temporarily. Returning to the advice of the original
+// answer must not create an alert.
+func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 	node := newTestNode(t)
 	id := risk.ListingID{Leaf: 7}
 	for name, c := range map[string]struct {
-		answered, before, now risk.Advice
-		alerts                int
+		original, previous, current risk.Advice
+		alerts                      int
 	}{
 		"a milder advice for a while":          {risk.Deny, risk.StepUp, risk.Deny, 0},
 		"a stricter advice than in the answer": {risk.StepUp, risk.StepUp, risk.Deny, 1},
 		"a milder advice than in the answer":   {risk.Deny, risk.Deny, risk.StepUp, 0},
 	} {
 		e := node.keeper.newExaminer()
-		e.current = []store.Told{{Listing: id, Advice: c.now}}
-		note := &store.Note{Advice: c.answered, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.Told{{Listing: id, Advice: c.before}}}
+		e.current = []store.Told{{Listing: id, Advice: c.current}}
+		note := &store.Note{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.Told{{Listing: id, Advice: c.previous}}}
 		if alerts := e.compare(note, 0); len(alerts) != c.alerts {
-			t.Errorf("%s: %d alerts", name, len(alerts))
+			t.Errorf("%s: got unexpected number of alerts: %d", name, len(alerts))
 		}
 	}
 }
 
-// The node cannot read one of the payees. The journal must still record the other payees, so that a
-// later listing of such a payee makes an alert.
-func TestPaymentWithUnreadableSubjectMakesAlert(t *testing.T) {
+// One payee is malformed. The journal must still record the others, so that listing them later
+// creates an alert.
+func TestPaymentWithUnreadableSubjectCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
 	q := &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: "T-1"}}
 	for _, value := range []string{"1.39E+10", phone, ""} {
@@ -418,6 +423,6 @@ func TestPaymentWithUnreadableSubjectMakesAlert(t *testing.T) {
 	node.reportPhones(node.Members[1], 1, phone)
 	node.searchOnce()
 	if alerts := node.alerts(0); len(alerts) != 1 || alerts[0].TransactionId != "T-1" || alerts[0].AdviceThen != "step_up" {
-		t.Errorf("alerts %v", alerts)
+		t.Errorf("got alerts %v, want one for T-1", alerts)
 	}
 }

@@ -10,53 +10,58 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// An import changes so many listings that the search of the journal would run all the time. It would take the processor
-// from the goroutine that applies the import. The node would fall behind, and at last answer every check with the stale
-// advice. So while an import is applied, the search pauses between its steps. A single report must not wait for all
-// that, so its tokens are searched for between the steps.
+// When a listing changes, the journal of past checks is searched for its token, the hash of the
+// listed identifier. A bulk import changes so many listings that this search would starve the
+// goroutine that applies the import. The node would fall behind and eventually answer every check
+// as stale.
+//
+// So during an import, the search pauses between steps. Small changes are treated as urgent and
+// searched for before each step, so that they do not wait for the import.
 
 const (
-	// maxUrgentChanges is the largest number of changed tokens in a transaction that is not taken for an import.
+	// maxUrgentChanges is the most tokens that a transaction can change without counting as an
+	// import.
 	maxUrgentChanges = 64
-	// maxUrgent limits the tokens that wait for a search between two steps. Others wait for the next whole search.
-	maxUrgent = 4096
-	// importGap is the time after a large transaction in which more of them are expected.
-	importGap = time.Second
+	// maxUrgentTokens caps the urgent set. Any excess waits for the regular search.
+	maxUrgentTokens = 4096
+	// importIdleTime is how long after its last large transaction an import is considered finished.
+	importIdleTime = time.Second
 	// importPauseFactor limits the search to a twentieth of the time during an import.
 	importPauseFactor = 20
-	// tokensPerStep and notesPerStep are the work between two pauses. Each takes about a millisecond.
+	// tokensPerStep and notesPerStep are the sizes of one step, which takes about a millisecond.
 	tokensPerStep = 64
 	notesPerStep  = 256
 )
 
-// classify records whether a transaction belongs to an import. If it does not, its tokens are urgent.
-func (b *backlog) classify(transaction *store.Cut, now time.Time) {
+// classify records a large transaction as import activity, and marks the tokens of a small
+// transaction as urgent.
+func (b *backlog) classify(tx *store.Cut, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(transaction.Linked)+len(transaction.Unlinked) > maxUrgentChanges {
-		b.importAt = now
+	if len(tx.Linked)+len(tx.Unlinked) > maxUrgentChanges {
+		b.lastImportAt = now
 		return
 	}
-	for _, touched := range slices.Concat(transaction.Linked, transaction.Unlinked) {
+	for _, touched := range slices.Concat(tx.Linked, tx.Unlinked) {
 		if b.urgent == nil {
 			b.urgent = map[store.Key]struct{}{}
 		}
-		if len(b.urgent) < maxUrgent {
+		if len(b.urgent) < maxUrgentTokens {
 			b.urgent[touched.Key] = struct{}{}
 		}
 	}
 }
 
-// takeUrgent returns the urgent tokens and forgets them. It also reports whether an import is being applied.
+// takeUrgent returns and clears the urgent tokens. It also reports whether an import is in
+// progress.
 func (b *backlog) takeUrgent(now time.Time) (keys []store.Key, isImporting bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	keys, b.urgent = slices.Collect(maps.Keys(b.urgent)), nil
-	return keys, now.Sub(b.importAt).Abs() < importGap
+	return keys, now.Sub(b.lastImportAt).Abs() < importIdleTime
 }
 
-// runStep runs one step of a search. Before it, it searches for the urgent tokens. After it, it pauses if an import is
-// being applied.
+// runStep searches for the urgent tokens, runs step, and then pauses if an import is in progress.
 func (k *Keeper) runStep(ctx context.Context, examine store.Examine, step func() error) error {
 	started := time.Now()
 	urgent, isImporting := k.backlog.takeUrgent(k.Now())
@@ -67,7 +72,7 @@ func (k *Keeper) runStep(ctx context.Context, examine store.Examine, step func()
 		return err
 	}
 	if isImporting {
-		env.Pause(ctx, min(importGap, (importPauseFactor-1)*time.Since(started)))
+		env.Pause(ctx, min(importIdleTime, (importPauseFactor-1)*time.Since(started)))
 	}
 	return ctx.Err()
 }
@@ -81,7 +86,8 @@ func (k *Keeper) searchTokens(ctx context.Context, keys []store.Key, examine sto
 	return nil
 }
 
-// searchAll examines all notes that the journal has now. Later notes are examined when they are written.
+// searchAll examines all notes (recorded checks) currently in the journal. Later notes are examined
+// as they are written.
 func (k *Keeper) searchAll(ctx context.Context, examine store.Examine) error {
 	ids := make([]uint64, 0, notesPerStep)
 	for id, end := k.journal.NoteIDs(); id < end; {

@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// The search of the whole journal would come to the newest payment last.
+// A full search reaches the newest payment last. A new report about its payee must be handled after
+// one search step instead.
 func TestSingleReportDoesNotWaitForTheWholeSearch(t *testing.T) {
 	node := newTestNode(t)
 	for i := range 3 * notesPerStep {
@@ -35,14 +36,14 @@ func TestSingleReportDoesNotWaitForTheWholeSearch(t *testing.T) {
 	}
 	node.wantAlerts(0, "listed T-1 allow step_up")
 	if examinedBeforeAlert != notesPerStep {
-		t.Errorf("%d other notes were examined before the alert, not the %d of one step", examinedBeforeAlert, notesPerStep)
+		t.Errorf("got %d notes examined before the alert, want %d", examinedBeforeAlert, notesPerStep)
 	}
 }
 
 func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		keeper := &Keeper{Env: &env.Env{Now: time.Now}}
-		timeOfStep := func() time.Duration {
+		timeStep := func() time.Duration {
 			start := time.Now()
 			if err := keeper.runStep(t.Context(), nil, func() error {
 				env.Pause(context.Background(), time.Millisecond)
@@ -53,12 +54,12 @@ func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 			return time.Since(start)
 		}
 		keeper.Absorb(&store.Cut{Linked: make([]store.Touched, 512)})
-		if got := timeOfStep(); got != 20*time.Millisecond {
-			t.Errorf("during an import, a step of a millisecond takes %v with its pause", got)
+		if got := timeStep(); got != 20*time.Millisecond {
+			t.Errorf("during an import: step took %v, want 20ms", got)
 		}
-		env.Pause(t.Context(), importGap)
-		if got := timeOfStep(); got != time.Millisecond {
-			t.Errorf("after the import, a step of a millisecond takes %v", got)
+		env.Pause(t.Context(), importIdleTime)
+		if got := timeStep(); got != time.Millisecond {
+			t.Errorf("after the import: step took %v, want 1ms", got)
 		}
 	})
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FindPaid returns the indexes of the tokens (keyed hashes of identifiers) that were in allowed payments.
-// since is the time of the oldest check in the journal, or zero if the journal is empty. hasJournal is
-// false if this node has no journal.
+// FindPaid looks up tokens, which are hashed identifiers, in the journal of past checks. It returns
+// the indexes of the tokens that appeared in an allowed payment. since is the time of the oldest
+// check in the journal, or zero if the journal is empty.
 func (k *Keeper) FindPaid(kind risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error) {
 	if k == nil {
 		return nil, since, false, nil

@@ -13,26 +13,28 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// backlog has the tokens (keyed hashes of identifiers) whose listings have changed since the last search of
-// the journal. The journal has a note (a record of the payment and the answer) for each check. The search
-// finds the notes with these tokens, and makes alerts about their payments.
+// backlog holds the tokens (hashed identifiers) whose listings have changed since the last search
+// of the journal.
+//
+// The journal contains one note per check, which records the payment and the answer. A search finds
+// the notes that contain a changed token and creates alerts about their payments.
 type backlog struct {
 	mu         sync.Mutex
 	keys       map[store.Key]struct{}
-	examineAll bool          // too much has changed, so examine all notes
-	size       uint64        // of the ledger after the last change in the backlog
+	examineAll bool          // too many changes to track; examine all notes
+	ledgerSize uint64        // after the last change in the backlog
 	wake       chan struct{} // capacity 1; wakes searchChanges
 
-	urgent   map[store.Key]struct{} // tokens of single reports; see pace.go
-	importAt time.Time              // when the last transaction of an import was applied
+	urgent       map[store.Key]struct{} // tokens of single reports; see pace.go
+	lastImportAt time.Time              // time of the last import transaction
 }
 
-// maxBacklog is the maximum number of tokens that are searched for one after the other. For more
-// tokens, one pass over the whole journal is cheaper.
+// maxBacklog is the maximum number of tokens to search for individually. Beyond that, one pass over
+// the whole journal is cheaper.
 const maxBacklog = 1 << 16
 
-// add adds changed tokens, or makes the next search examine all notes. The goroutine that applies commands
-// calls it, so it never waits for a search.
+// add adds changed tokens, or requests a full search if examineAll is set. It is called while
+// commands are applied, so it never waits for a search.
 func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.Touched) {
 	b.mu.Lock()
 	for _, list := range lists {
@@ -43,7 +45,7 @@ func (b *backlog) add(size uint64, examineAll bool, lists ...[]store.Touched) {
 	if b.examineAll = b.examineAll || examineAll; b.examineAll {
 		b.keys = nil
 	}
-	b.size = max(b.size, size)
+	b.ledgerSize = max(b.ledgerSize, size)
 	b.mu.Unlock()
 	select {
 	case b.wake <- struct{}{}:
@@ -68,23 +70,22 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 	keys, examineAll = b.keys, b.examineAll
 	b.keys, b.examineAll = nil, false
 	if !examineAll && len(keys) <= tokensPerStep {
-		b.urgent = nil // the first step has them all
+		b.urgent = nil // the first search step covers them anyway
 	}
-	return keys, examineAll, b.size
+	return keys, examineAll, b.ledgerSize
 }
 
-// Absorb adds the changes of a transaction to the backlog. A new policy can change the advice of every listing. The
-// end of a protection can change the advice of its subject's listings.
-func (k *Keeper) Absorb(transaction *store.Cut) {
+// Absorb adds the changes of a transaction to the backlog. Changes to the policy or to the set of
+// protected subjects can affect any listing's advice, so they trigger a full search.
+func (k *Keeper) Absorb(tx *store.Cut) {
 	if k != nil {
-		k.backlog.classify(transaction, k.Now())
-		k.backlog.add(transaction.Head.Size, transaction.PolicyChanged || transaction.ProtectionsChanged, transaction.Linked, transaction.Unlinked)
+		k.backlog.classify(tx, k.Now())
+		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
 	}
 }
 
-// Resume makes the next search examine all notes, unless the journal was searched for exactly the changes
-// up to this ledger size. After a crash, changes are missing. After a snapshot has replaced the state, the
-// node does not know which listings have changed.
+// Resume requests a full search unless the journal's cursor equals the given ledger size. The two
+// differ after a crash or a snapshot restore, when the node cannot know which listings changed.
 func (k *Keeper) Resume(size uint64) {
 	if k != nil {
 		k.backlog.add(size, k.journal.Cursor() != size)
@@ -92,19 +93,18 @@ func (k *Keeper) Resume(size uint64) {
 }
 
 const (
-	// fullSearchInterval is the interval at which all notes are examined even if no command has changed a
-	// listing, because some listings take effect on a date.
+	// fullSearchInterval is the interval of unconditional full searches. They are needed because
+	// some listings take effect on a date, without any command.
 	fullSearchInterval = 24 * time.Hour
-	// searchDelay delays a search, so that it finds several changes at once, and so that the other
-	// nodes, on this machine and elsewhere, can apply them first. So the listing protects new
-	// payments everywhere before this node searches for earlier payments.
+	// searchDelay batches changes, and lets the other nodes apply a new listing first. Protecting
+	// new payments is more urgent than finding old payments.
 	searchDelay = 25 * time.Millisecond
-	// searchRetryDelay is the pause after a search that has failed.
+	// searchRetryDelay is the pause after a failed search.
 	searchRetryDelay = 10 * time.Second
 )
 
-// searchChanges makes alerts about the changes in the backlog until the context ends. It waits while this
-// node's data is too old, because a node that is catching up would report changes that are already over.
+// searchChanges processes the backlog until ctx is done. It waits while the node's data is stale,
+// because a node that is catching up would alert on changes that have since been reverted.
 func (k *Keeper) searchChanges(ctx context.Context) {
 	examiner := k.newExaminer()
 	ticker := time.NewTicker(fullSearchInterval)
@@ -137,17 +137,17 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 	}
 }
 
-// search examines the notes with the given tokens, or all notes. size is the ledger size up to which the
-// changes are known. If we crash here, the cursor stays behind, and the next start examines all notes.
-// Alerts that were made already are not repeated.
+// search examines the notes that contain the given tokens, or all notes, and then advances the
+// journal's cursor to the ledger size given. If we crash midway, the cursor lags and the next start
+// examines all notes. Existing alerts are not repeated.
 func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examineAll bool, size uint64, examine store.Examine) error {
 	if examineAll {
 		if err := k.searchAll(ctx, examine); err != nil {
 			return err
 		}
 	}
-	for part := range slices.Chunk(slices.Collect(maps.Keys(keys)), tokensPerStep) {
-		if err := k.runStep(ctx, examine, func() error { return k.searchTokens(ctx, part, examine) }); err != nil {
+	for chunk := range slices.Chunk(slices.Collect(maps.Keys(keys)), tokensPerStep) {
+		if err := k.runStep(ctx, examine, func() error { return k.searchTokens(ctx, chunk, examine) }); err != nil {
 			return err
 		}
 	}
@@ -156,12 +156,13 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 	return k.journal.SetCursor(size)
 }
 
-// examiner answers the check of a note again, and compares the answers. Only one goroutine may use it.
+// examiner re-runs the check recorded in a note and compares the answers. It is not safe for
+// concurrent use.
 type examiner struct {
 	keeper  *Keeper
 	query   check.Query
 	verdict risk.Verdict
-	current []store.Told // the listings that the new answer names
+	current []store.Told // the listings in the new answer
 }
 
 func (k *Keeper) newExaminer() *examiner { return &examiner{keeper: k} }
@@ -187,54 +188,54 @@ func (e *examiner) examine(note *store.Note) ([]store.Alert, bool) {
 	return alerts, true
 }
 
-// buildQuery builds the query from a note.
 func (e *examiner) buildQuery(note *store.Note) {
 	q := &e.query
 	q.Payment = risk.Payment{Phase: note.Phase, Purpose: note.Purpose}
 	q.Subjects = q.Subjects[:0]
-	asked := note.Asked
+	tokens := note.Asked
 	for _, s := range note.Subjects {
-		q.Subjects = append(q.Subjects, check.Subject{Kind: s.Kind, Role: s.Role, Asked: asked[:s.Asked]})
-		asked = asked[s.Asked:]
+		q.Subjects = append(q.Subjects, check.Subject{Kind: s.Kind, Role: s.Role, Asked: tokens[:s.Asked]})
+		tokens = tokens[s.Asked:]
 	}
 }
 
-// compare returns an alert for each listing that was added since the note, became stricter, or was lifted.
-// There is no alert for a listing that has expired, because the institution knows the date from its answer,
-// and none for a listing with a milder advice than before. If the advice of a listing became stricter, but
-// is no stricter than the payment's answer was, there is an alert only if the level is more severe now.
-// Such a listing had a milder advice only for a while.
+// compare returns an alert for each listing that was added, became stricter, or was lifted since
+// the note was written.
+//
+// There is no alert if a listing became milder or expired, since the original answer included the
+// expiry date. There is also none if a listing's advice merely rose back to the advice of the
+// original answer, unless its risk level rose too.
 func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {
 		current := &e.current[i]
-		earlier := e.mergeCase(note.Told, current.Listing)
+		old := e.mergeCase(note.Told, current.Listing)
 		switch {
 		case current.Advice == risk.Allow:
-		case earlier == nil:
+		case old == nil:
 			alerts = append(alerts, e.newAlert(note, store.Listed, current, now))
-		case current.Advice > earlier.Advice && current.Advice > note.Advice || current.Level != 0 && current.Level < earlier.Level:
+		case current.Advice > old.Advice && current.Advice > note.Advice || current.Level != 0 && current.Level < old.Level:
 			alerts = append(alerts, e.newAlert(note, store.Risen, current, now))
 		}
 	}
 	for i := range note.Told {
-		former := note.Told[i]
-		if former.Advice > risk.Allow && now < former.Expires && e.mergeCase(e.current, former.Listing) == nil {
-			former.Advice = risk.Allow
-			alerts = append(alerts, e.newAlert(note, store.Lifted, &former, now))
+		old := note.Told[i]
+		if old.Advice > risk.Allow && now < old.Expires && e.mergeCase(e.current, old.Listing) == nil {
+			old.Advice = risk.Allow
+			alerts = append(alerts, e.newAlert(note, store.Lifted, &old, now))
 		}
 	}
 	return alerts
 }
 
-func (e *examiner) newAlert(note *store.Note, what store.Change, t *store.Told, now int64) store.Alert {
-	return store.Alert{At: now, What: what, Kind: note.Subjects[t.Subject].Kind, Listing: t.Listing, Code: t.Code, Level: t.Level, List: t.List,
+func (e *examiner) newAlert(note *store.Note, change store.Change, listing *store.Told, now int64) store.Alert {
+	return store.Alert{At: now, What: change, Kind: note.Subjects[listing.Subject].Kind, Listing: listing.Listing, Code: listing.Code, Level: listing.Level, List: listing.List,
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
-		Then: note.Advice, Now: t.Advice, Size: e.verdict.Head.Size}
+		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size}
 }
 
-// completeAlert adds the listing's token and, if it was lifted, the cause. An alert is useful without them, so an error
-// is only logged.
+// completeAlert adds the listing's token and, for a lifted listing, the cause. The alert is useful
+// without them, so errors are only logged.
 func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	listing, err := k.state.Reader().ByID(k.checker.Load().Version, a.Listing)
 	if err != nil {
@@ -249,14 +250,14 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	}
 }
 
-// mergeCase finds a listing in a list, together with the other listings of its case. A case is a group of
-// listings that one report has made. The result has the strictest advice and the most severe level of them
-// all. It is nil if the list has no listing of the case.
+// mergeCase merges the entries of list that belong to the same case as listing id. A case is a
+// group of listings created by one report. The result has their strictest advice and most severe
+// level, or is nil if there are no such entries.
 func (e *examiner) mergeCase(list []store.Told, id risk.ListingID) *store.Told {
 	var merged *store.Told
 	for i := range list {
 		entry := list[i]
-		if entry.Listing != id && !e.isOneCase(entry.Listing, id) {
+		if entry.Listing != id && !e.inSameCase(entry.Listing, id) {
 			continue
 		}
 		if merged == nil {
@@ -270,8 +271,8 @@ func (e *examiner) mergeCase(list []store.Told, id risk.ListingID) *store.Told {
 	return merged
 }
 
-// isOneCase reports whether the current verdict has a case that includes both listings.
-func (e *examiner) isOneCase(a, b risk.ListingID) bool {
+// inSameCase reports whether both listings belong to one case in the current verdict.
+func (e *examiner) inSameCase(a, b risk.ListingID) bool {
 	return slices.ContainsFunc(e.verdict.Reasons, func(r risk.Reason) bool { return r.Case != nil && r.SameCase(a) && r.SameCase(b) })
 }
 
@@ -279,8 +280,8 @@ func isDamaged(v *risk.Verdict) bool {
 	return slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonDamage })
 }
 
-// appendListings adds the listings that a verdict names. Of the listings of a case, it adds only one, with
-// the strictest advice.
+// appendListings appends the listings in v to dst. Listings of the same case are merged into one
+// entry with their strictest advice.
 func appendListings(dst []store.Told, v *risk.Verdict) []store.Told {
 	for i := range v.Reasons {
 		r := &v.Reasons[i]

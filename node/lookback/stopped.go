@@ -17,40 +17,40 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// StoppedPayments finds payments that can go on after rules have changed. It answers payments again that a
-// rule had stopped, and makes an alert about each payment that can go on now.
+// StoppedPayments re-evaluates stopped payments after the rules change, and creates an alert for
+// each payment that may now proceed.
 type StoppedPayments struct {
 	*Keeper
 	answers  Answers
 	reviewer PaymentReviewer
 
-	lastRules   string // result of describeRules in the last round of Run
-	rulesChange string // id of the change that has brought these rules
+	lastRules   string // fingerprint seen in Run's previous round
+	rulesChange string // ID of the latest rule change
 	version     uint32
-	rulesOff    []string // rules that are off
-	rulesBraked []string // rules that run as they were in the set before
+	rulesOff    []string // rules that are switched off
+	rulesBraked []string // rules reverted to their previous version
 }
 
-// Answers has the answers that the institution's nodes have recorded.
+// Answers provides the answers recorded by the institution's nodes.
 type Answers interface {
-	// EachStricterAnswer calls visit for this node's answers that are stricter than allow, the newest
-	// first.
-	EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error
-	// HaveLaterAnswers reports for each payment whether another node has answered it later.
+	// EachStricterAnswer calls visit for each of this node's answers that is stricter than allow,
+	// newest first.
+	EachStricterAnswer(ctx context.Context, from, endMillis int64, visit func(*apiv1.Decision) bool) error
+	// HaveLaterAnswers reports for each payment whether another node has a more recent answer.
 	HaveLaterAnswers(context.Context, []*apiv1.Decision) []bool
 }
 
-// PaymentReviewer answers earlier payments again.
+// PaymentReviewer re-evaluates earlier payments.
 type PaymentReviewer interface {
-	// PaymentKey returns a hash of the payment's number and payee. It returns zero for a payment
-	// without a number.
+	// PaymentKey returns a hash of the transaction ID and payee, or zero if there is no transaction
+	// ID.
 	PaymentKey(*apiv1.Decision) uint64
-	// Answer returns the answer that the payment would get now. It returns false if the node cannot
-	// know that answer.
+	// Answer returns the answer that the payment would get now, or false if that cannot be
+	// determined.
 	Answer(*apiv1.Decision) (*risk.Verdict, *check.Query, bool)
 }
 
-// NewStoppedPayments returns nil for a node that keeps no answers or no journal.
+// NewStoppedPayments returns nil if the node records no answers or has no journal.
 func NewStoppedPayments(k *Keeper, answers Answers, reviewer PaymentReviewer) *StoppedPayments {
 	if k == nil || answers == nil {
 		return nil
@@ -59,24 +59,25 @@ func NewStoppedPayments(k *Keeper, answers Answers, reviewer PaymentReviewer) *S
 }
 
 const (
-	// Run looks every followInterval whether rules have changed. A new node looks every firstInterval.
-	followInterval, firstInterval = 5 * time.Second, 200 * time.Millisecond
-	// maxPaymentAge is the age of the oldest payments that are answered again, unless the journal reaches less far.
+	// pollInterval is how often Run checks for rule changes. See nextPollDelay.
+	pollInterval, initialPollInterval = 5 * time.Second, 200 * time.Millisecond
+	// maxPaymentAge limits how far back payments are re-evaluated. The journal's retention may
+	// limit it further.
 	maxPaymentAge = 7 * 24 * time.Hour
 	// maxAnswers and maxAlertsPerChange bound the work and the alerts after one change. The newest payments come first.
 	maxAnswers, maxAlertsPerChange = 1 << 19, maxAlerts / 2
 	// alertsPerBatch is the number of payments that are looked up in the journal together.
 	alertsPerBatch = 256
-	// After answerWork, the search pauses for answerPause, because checks need the processor.
-	answerWork, answerPause = 5 * time.Millisecond, 15 * time.Millisecond
+	// The search pauses for workPause after each workSlice, to leave CPU time for checks.
+	workSlice, workPause = 5 * time.Millisecond, 15 * time.Millisecond
 )
 
-// Run follows the rules until the context ends.
+// Run watches for rule changes until ctx is done.
 func (s *StoppedPayments) Run(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
-	for env.Pause(ctx, s.pause()) {
+	for env.Pause(ctx, s.nextPollDelay()) {
 		if s.checker.Age() > s.Config.Stale.MaxAge || s.writeError() != nil {
 			continue
 		}
@@ -87,19 +88,19 @@ func (s *StoppedPayments) Run(ctx context.Context) error {
 	return nil
 }
 
-// pause returns the time until the next look at the rules. It is short until the journal has the rules, so
-// that a new node misses no change.
-func (s *StoppedPayments) pause() time.Duration {
+// nextPollDelay returns a short delay until the journal has recorded the initial rules, so that a
+// new node misses no change.
+func (s *StoppedPayments) nextPollDelay() time.Duration {
 	if s.journal.Rules() == "" {
-		return firstInterval
+		return initialPollInterval
 	}
-	return followInterval
+	return pollInterval
 }
 
-// searchAfterChange searches once after each change. If we crash during the search, the journal has the earlier rules,
-// and the next start searches again. Alerts that were made already are not repeated.
+// searchAfterChange runs one search per rule change. The journal records the new rules only
+// afterwards, so a crash causes the search to be repeated. Existing alerts are not duplicated.
 func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
-	current, err := s.describeRules()
+	current, err := s.rulesFingerprint()
 	if err != nil {
 		return err
 	}
@@ -108,7 +109,7 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 	switch {
 	case searchedRules == "":
 		return s.journal.SetRules(current)
-	case current == searchedRules, current != previousRules: // wait for the next round, because the notes of the last payments before the change may still be in the queue
+	case current == searchedRules, current != previousRules: // if changed, wait a round for queued checks to be written
 		return nil
 	}
 	if err := s.searchStopped(ctx); err != nil {
@@ -117,11 +118,11 @@ func (s *StoppedPayments) searchAfterChange(ctx context.Context) error {
 	return s.journal.SetRules(current)
 }
 
-// describeRules returns a text that identifies the rules that checks run now. It also has the times of
-// their last changes: if a rule was on for only a moment, it may have stopped payments, and only the times
-// show that.
-func (s *StoppedPayments) describeRules() (string, error) {
-	force, err := s.state.RulesForce()
+// rulesFingerprint returns a string that identifies the active rules, and updates the rule fields
+// of s. The string includes change times, because a rule that was switched on and off between two
+// polls may have stopped payments.
+func (s *StoppedPayments) rulesFingerprint() (string, error) {
+	switches, err := s.state.RulesForce()
 	if err != nil {
 		return "", err
 	}
@@ -134,78 +135,79 @@ func (s *StoppedPayments) describeRules() (string, error) {
 	if view.Program != nil {
 		hash = view.Program.Hash()
 	}
-	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.version, hash[:8], force.Since, s.rulesOff, until, s.rulesBraked)
+	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.version, hash[:8], switches.Since, s.rulesOff, until, s.rulesBraked)
 	sum := sha256.Sum256([]byte(rules))
 	s.rulesChange = fmt.Sprintf("rules-%d-%x", s.version, sum[:4])
 	return rules, nil
 }
 
-// candidate is the answer to a stopped payment that would not be stopped now.
+// candidate is a stopped payment that would now pass.
 type candidate struct {
 	*apiv1.Decision
 	payment store.PaymentKey
 }
 
-var errOutOfTouch = errors.New("this node is out of touch with the network")
+var errStale = errors.New("this node is out of touch with the network")
 
-// searchStopped answers earlier payments again, the newest first. Only the last answer to a payment counts.
+// searchStopped re-evaluates earlier payments, newest first. Only the latest answer to each payment
+// is considered.
 func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
-	to, started := s.Now().UnixMilli()+1, time.Now()
-	answered, found, alerted := map[uint64]struct{}{}, []candidate(nil), 0
-	alertAboutFound := func() {
+	endMillis, started := s.Now().UnixMilli()+1, time.Now()
+	seen, candidates, alerted := map[uint64]struct{}{}, []candidate(nil), 0
+	flushCandidates := func() {
 		var count int
-		count, err = s.makeAlerts(ctx, found, to)
-		alerted, found = alerted+count, found[:0]
+		count, err = s.createAlerts(ctx, candidates, endMillis)
+		alerted, candidates = alerted+count, candidates[:0]
 	}
-	readErr := s.answers.EachStricterAnswer(ctx, to-min(maxPaymentAge, s.Config.Journal.Keep).Milliseconds(), to, func(d *apiv1.Decision) bool {
-		if time.Since(started) > answerWork {
-			if !env.Pause(ctx, answerPause) {
+	readErr := s.answers.EachStricterAnswer(ctx, endMillis-min(maxPaymentAge, s.Config.Journal.Keep).Milliseconds(), endMillis, func(d *apiv1.Decision) bool {
+		if time.Since(started) > workSlice {
+			if !env.Pause(ctx, workPause) {
 				return false
 			}
 			started = time.Now()
 		}
 		payment := s.reviewer.PaymentKey(d)
-		if _, isAnsweredLater := answered[payment]; isAnsweredLater || payment == 0 {
+		if _, isSuperseded := seen[payment]; isSuperseded || payment == 0 {
 			return true
 		}
-		answered[payment] = struct{}{}
-		if _, key, canGoOn := s.answerAgain(d); canGoOn {
-			found = append(found, candidate{d, key})
+		seen[payment] = struct{}{}
+		if _, key, canProceed := s.reevaluate(d); canProceed {
+			candidates = append(candidates, candidate{d, key})
 		}
-		if len(found) == alertsPerBatch {
-			alertAboutFound()
+		if len(candidates) == alertsPerBatch {
+			flushCandidates()
 		}
 		if s.checker.Age() > s.Config.Stale.MaxAge {
-			err = errOutOfTouch
+			err = errStale
 		}
-		return err == nil && alerted < maxAlertsPerChange && len(answered) < maxAnswers
+		return err == nil && alerted < maxAlertsPerChange && len(seen) < maxAnswers
 	})
 	if err = cmp.Or(readErr, err, ctx.Err()); err == nil {
-		alertAboutFound()
+		flushCandidates()
 	}
 	return err
 }
 
-// answerAgain answers a payment again, and returns the alert about it. It returns false if the payment cannot go on, or
-// if that is not certain.
-func (s *StoppedPayments) answerAgain(decision *apiv1.Decision) (alert store.Alert, payment store.PaymentKey, canGoOn bool) {
+// reevaluate checks a payment against the current rules and builds its alert. canProceed is false
+// if the payment is still stopped or the result is uncertain.
+func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Alert, payment store.PaymentKey, canProceed bool) {
 	if alert.Rules, alert.Cause = s.findCause(decision); alert.Cause == "" {
 		return alert, payment, false
 	}
-	v, q, isKnown := s.reviewer.Answer(decision)
-	if !isKnown || v.Advice > risk.Observe || s.hasSuspendedListing(q) {
+	v, q, ok := s.reviewer.Answer(decision)
+	if !ok || v.Advice > risk.Observe || s.hasSuspendedListing(q) {
 		return alert, payment, false
 	}
 	note := &store.Note{}
 	fillNote(note, q, v)
-	payment, canGoOn = note.Payment()
+	payment, canProceed = note.Payment()
 	alert.What, alert.At, alert.Now, alert.Size = store.PaymentCanGoOn, max(s.Now().UnixMilli(), s.checker.Load().Time), v.Advice, v.Head.Size
 	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChange, v.RulesVersion
-	return alert, payment, canGoOn
+	return alert, payment, canProceed
 }
 
-// findCause returns the rules that had stopped a payment, and how they have changed. The cause is empty if
-// no rule had refused the payment or held its money, or if none of these rules has changed.
+// findCause returns the rules that stopped a payment, and how they have changed since. cause is
+// empty if no rule stopped the payment or if those rules are unchanged.
 func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause store.Cause) {
 	if !isStopped(d.Answer.GetAdvice()) || d.Answer.Unenforced || d.Payment.GetPhase() == risk.PhasePost.String() {
 		return "", ""
@@ -232,14 +234,14 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 	return strings.Join(ids, " "), cause
 }
 
-// isStopped reports whether a payment with this advice was refused, or its money held.
+// isStopped reports whether advice is stricter than step_up.
 func isStopped(advice string) bool {
 	a, err := risk.ParseAdvice(advice)
 	return err == nil && a > risk.StepUp
 }
 
-// hasSuspendedListing reports whether a listing of one of the payment's subjects is suspended. The hub is
-// still examining such a listing, so the money must not be released yet.
+// hasSuspendedListing reports whether any subject of the payment has a suspended listing. Such a
+// listing is still under review, so the money must not be released yet.
 func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 	view, reader := s.checker.Load(), s.state.Reader()
 	now := max(s.Now().UnixMilli(), view.Time)
@@ -252,18 +254,19 @@ func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 	})
 }
 
-// makeAlerts makes the alerts about payments, unless an alert was made already, or the payment was answered later.
-func (s *StoppedPayments) makeAlerts(ctx context.Context, list []candidate, to int64) (alerted int, err error) {
-	if len(list) == 0 {
+// createAlerts creates an alert for each candidate, unless it already has an alert or a more recent
+// answer.
+func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candidate, endMillis int64) (alerted int, err error) {
+	if len(candidates) == 0 {
 		return 0, nil
 	}
-	decisions, keys := make([]*apiv1.Decision, len(list)), make([]store.PaymentKey, 0, len(list))
-	for i, c := range list {
+	decisions, keys := make([]*apiv1.Decision, len(candidates)), make([]store.PaymentKey, 0, len(candidates))
+	for i, c := range candidates {
 		decisions[i] = c.Decision
 	}
-	for i, isAnsweredLater := range s.answers.HaveLaterAnswers(ctx, decisions) {
-		if !isAnsweredLater {
-			keys = append(keys, list[i].payment)
+	for i, isSuperseded := range s.answers.HaveLaterAnswers(ctx, decisions) {
+		if !isSuperseded {
+			keys = append(keys, candidates[i].payment)
 		}
 	}
 	notes, err := s.journal.FindPayments(keys)
@@ -272,17 +275,17 @@ func (s *StoppedPayments) makeAlerts(ctx context.Context, list []candidate, to i
 	}
 	var ids []uint64
 	byNote := map[uint64]*apiv1.Decision{}
-	for _, c := range list {
+	for _, c := range candidates {
 		if id, hasNote := notes[c.payment]; hasNote && byNote[id] == nil {
 			ids, byNote[id] = append(ids, id), c.Decision
 		}
 	}
 	err = s.journal.SearchNotes(ids, func(n *store.Note) ([]store.Alert, bool) {
-		if n.Advice <= risk.StepUp || n.At >= to {
+		if n.Advice <= risk.StepUp || n.At >= endMillis {
 			return nil, false
 		}
-		alert, _, canGoOn := s.answerAgain(byNote[n.ID]) // the subject can have been listed since then
-		if !canGoOn {
+		alert, _, canProceed := s.reevaluate(byNote[n.ID]) // a subject may have been listed meanwhile
+		if !canProceed {
 			return nil, false
 		}
 		alert.Transaction, alert.CheckedAt, alert.Amount, alert.Currency, alert.Then = n.Transaction, n.At, n.Amount, n.Currency, n.Advice

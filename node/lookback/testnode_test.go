@@ -22,8 +22,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testNode answers checks of the institution "member", and keeps a journal of them. A test applies the listings of
-// other institutions to its state.
+// testNode answers checks for the institution "member". Each check queues a note, which the keeper
+// writes to its journal. Tests apply other institutions' listings directly to the node's state.
 type testNode struct {
 	*ledgertest.Ledger
 	keeper  *Keeper
@@ -34,7 +34,7 @@ type testNode struct {
 	t       testing.TB
 	env     *env.Env
 	diskErr error               // returned by the keeper's writeError
-	answers *decisions.Recorder // nil if answers are not kept
+	answers *decisions.Recorder // nil if answers are not recorded
 }
 
 func newTestNode(t testing.TB) *testNode {
@@ -51,7 +51,7 @@ func newTestNode(t testing.TB) *testNode {
 	return node
 }
 
-// open reads the files, as a node does at its start.
+// open opens the node's files, as at startup.
 func (node *testNode) open() {
 	node.t.Helper()
 	must := func(err error) {
@@ -75,7 +75,7 @@ func (node *testNode) open() {
 	node.startService(node.keeper)
 }
 
-// startService starts the service that answers checks. The keeper records the answered checks.
+// startService starts the check service, which records checks with keeper.
 func (node *testNode) startService(keeper *Keeper) {
 	node.service = serving.New(serving.Config{Institution: "member", Now: node.now, Checker: node.checker, Keys: node.keys, Stage: &serving.Stage{},
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
@@ -94,24 +94,24 @@ func (node *testNode) close() {
 	}
 }
 
-// absorb passes a transaction of the store to the keeper, as a node does.
-func (node *testNode) absorb(transaction store.Cut) {
-	if transaction.ScopesChanged || transaction.EpochsChanged {
+// absorb passes a store transaction to the checker and the keeper, as a real node does.
+func (node *testNode) absorb(tx store.Cut) {
+	if tx.ScopesChanged || tx.EpochsChanged {
 		if err := node.keys.Refresh(node.Store); err != nil {
 			node.t.Error(err)
 		}
 	}
-	batch := serving.BatchOf(transaction)
-	if transaction.RulesChanged {
+	batch := serving.BatchOf(tx)
+	if tx.RulesChanged {
 		if err := serving.FillRules(&batch, node.Store, "member"); err != nil {
 			node.t.Error(err)
 		}
 	}
 	node.checker.Absorb(batch)
-	node.keeper.Absorb(&transaction)
+	node.keeper.Absorb(&tx)
 }
 
-// reportPhones makes an institution report phones at a level. It returns the id of the first listing.
+// reportPhones blacklists phones on behalf of reporter and returns the first listing's ID.
 func (node *testNode) reportPhones(reporter ledgertest.Author, level risk.Level, phones ...string) risk.ListingID {
 	node.t.Helper()
 	var tokens []risk.Token
@@ -124,11 +124,11 @@ func (node *testNode) reportPhones(reporter ledgertest.Author, level risk.Level,
 func (node *testNode) phoneTokens(phone string) []risk.Asked {
 	node.t.Helper()
 	keys := node.keys.Current()
-	asked, err := keys.Ring.Ask(nil, risk.KindPhone, phone, keys.Scopes)
+	tokens, err := keys.Ring.Ask(nil, risk.KindPhone, phone, keys.Scopes)
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	return asked
+	return tokens
 }
 
 func (node *testNode) lift(reporter ledgertest.Author, id risk.ListingID) {
@@ -136,20 +136,20 @@ func (node *testNode) lift(reporter ledgertest.Author, id risk.ListingID) {
 	node.Change(reporter, risk.ItemLift, risk.LiftError, id)
 }
 
-// checkPayment checks a payment for a program of an institution. The note of the check stays in the queue.
-func (node *testNode) checkPayment(institution, transaction, phone string) *apiv1.CheckResponse {
+// checkPayment checks a payment on behalf of institution. The note stays in the queue.
+func (node *testNode) checkPayment(institution, transactionID, phone string) *apiv1.CheckResponse {
 	node.t.Helper()
-	return node.checkSubjects(institution, &apiv1.Payment{TransactionId: transaction}, &apiv1.Subject{Kind: "phone", Role: "payee", Value: phone})
+	return node.checkSubjects(institution, &apiv1.Payment{TransactionId: transactionID}, &apiv1.Subject{Kind: "phone", Role: "payee", Value: phone})
 }
 
-// checkWithTokens is like checkPayment, for a program that makes the tokens itself.
-func (node *testNode) checkWithTokens(institution, transaction, phone string) *apiv1.CheckResponse {
+// checkWithTokens is like checkPayment, but sends hashes (tokens) instead of the raw phone number.
+func (node *testNode) checkWithTokens(institution, transactionID, phone string) *apiv1.CheckResponse {
 	node.t.Helper()
 	subject := &apiv1.Subject{Kind: "phone", Role: "payee"}
 	for _, a := range node.phoneTokens(phone) {
 		subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 	}
-	return node.checkSubjects(institution, &apiv1.Payment{TransactionId: transaction}, subject)
+	return node.checkSubjects(institution, &apiv1.Payment{TransactionId: transactionID}, subject)
 }
 
 func (node *testNode) checkSubjects(institution string, payment *apiv1.Payment, subjects ...*apiv1.Subject) *apiv1.CheckResponse {
@@ -166,7 +166,7 @@ func (node *testNode) checkSubjects(institution string, payment *apiv1.Payment, 
 
 func (node *testNode) now() time.Time { return node.At }
 
-// searchOnce does one round of Run: it writes waiting notes, and searches for changes.
+// searchOnce performs one round of Run: it writes the queued notes and searches for changes.
 func (node *testNode) searchOnce() {
 	node.t.Helper()
 	node.writeNotes()
@@ -183,7 +183,6 @@ func (node *testNode) writeNotes() {
 	}
 }
 
-// alertStream collects the alerts of a stream.
 type alertStream struct {
 	grpc.ServerStream
 	ctx    context.Context
@@ -201,35 +200,34 @@ func (s *alertStream) Send(a *apiv1.Alert) error {
 	return nil
 }
 
-// alerts returns the alerts after a cursor.
-func (node *testNode) alerts(after uint64) []*apiv1.Alert {
+func (node *testNode) alerts(cursor uint64) []*apiv1.Alert {
 	node.t.Helper()
 	stream := &alertStream{ctx: context.Background()}
-	if err := NewService(node.keeper).WatchAlerts(&apiv1.WatchAlertsRequest{After: after}, stream); err != nil {
+	if err := NewService(node.keeper).WatchAlerts(&apiv1.WatchAlertsRequest{After: cursor}, stream); err != nil {
 		node.t.Fatal(err)
 	}
 	return stream.list
 }
 
-// wantAlerts compares the alerts after a cursor with the expected ones, as "CHANGE TRANSACTION
-// EARLIER-ADVICE CURRENT-ADVICE". It returns the last cursor.
-func (node *testNode) wantAlerts(after uint64, want ...string) uint64 {
+// wantAlerts checks the alerts after cursor and returns the new cursor. Each wanted alert has the
+// format "CHANGE TRANSACTION EARLIER-ADVICE CURRENT-ADVICE".
+func (node *testNode) wantAlerts(cursor uint64, want ...string) uint64 {
 	node.t.Helper()
 	var got []string
-	for _, a := range node.alerts(after) {
-		got = append(got, a.What+" "+a.TransactionId+" "+a.AdviceThen+" "+a.AdviceNow)
-		if a.Cursor <= after {
-			node.t.Errorf("cursor %d comes after %d", a.Cursor, after)
+	for _, alert := range node.alerts(cursor) {
+		got = append(got, alert.What+" "+alert.TransactionId+" "+alert.AdviceThen+" "+alert.AdviceNow)
+		if alert.Cursor <= cursor {
+			node.t.Errorf("cursor %d comes after %d", alert.Cursor, cursor)
 		}
-		after = a.Cursor
+		cursor = alert.Cursor
 	}
 	if len(got) != len(want) {
-		node.t.Fatalf("alerts %q, want %q", got, want)
+		node.t.Fatalf("got alerts %q, want %q", got, want)
 	}
 	for i := range want {
 		if got[i] != want[i] {
 			node.t.Errorf("alert %d is %q, want %q", i, got[i], want[i])
 		}
 	}
-	return after
+	return cursor
 }
