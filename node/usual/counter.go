@@ -9,17 +9,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// answerCounts has the numbers of payments, by advice. The second half, from index firstUncertain on, has
-// the payments with uncertain answers: an answer is uncertain if it is strict only because the node's data
-// was old or damaged, or because a field could not be read. People want to see these payments. But their
-// answers say nothing about lists and rules, so they are not compared with usual hours. Nodes of the
-// previous release neither record nor read the second half.
+// answerCounts holds payment counts, indexed by advice.
+//
+// The second half of the array counts uncertain answers. An answer is uncertain if it is strict
+// only because the node's data was stale or damaged, or because a field was unreadable. Such
+// answers are shown to users. They say nothing about lists and rules, so they are ignored when
+// looking for an unusual share of stopped payments.
+//
+// Nodes of the previous release neither write nor read the second half.
 type answerCounts [2 * firstUncertain]uint64
 
-// firstUncertain is the first index of the uncertain answers in answerCounts.
 const firstUncertain = risk.Deny + 1
 
-// stopped returns how many payments did not pass at once. A payment with the advice observe does pass.
+// stopped returns the number of certain answers that were stricter than "observe".
 func (a *answerCounts) stopped() (n uint64) {
 	for _, count := range a[risk.Observe+1 : firstUncertain] {
 		n += count
@@ -27,37 +29,37 @@ func (a *answerCounts) stopped() (n uint64) {
 	return n
 }
 
-// compared returns how many payments are compared with usual hours.
-func (a *answerCounts) compared() (n uint64) {
+// certainTotal returns the number of certain answers.
+func (a *answerCounts) certainTotal() (n uint64) {
 	for _, count := range a[:firstUncertain] {
 		n += count
 	}
 	return n
 }
 
-// countOf returns how many payments were answered with an advice.
-func (a *answerCounts) countOf(advice risk.Advice) uint64 {
+// withAdvice returns the number of answers, certain or uncertain, with the given advice.
+func (a *answerCounts) withAdvice(advice risk.Advice) uint64 {
 	return a[advice] + a[firstUncertain+advice]
 }
 
-// counter counts the payments of one institution. Checks write to it and take no lock.
+// counter counts the payments of one institution. Checks update it without locking.
 type counter struct {
 	answers [2 * firstUncertain]atomic.Uint64
 	sample  atomic.Pointer[sample]
 }
 
-// stoppedPayment is a payment that was stopped.
+// stoppedPayment records why a payment was stopped.
 type stoppedPayment struct {
-	Payee     uint64         `json:"payee"` // the beginning of the payee's token, a keyed hash
+	Payee     uint64         `json:"payee"` // see payeeKey
 	Listing   risk.ListingID `json:"listing,omitzero"`
-	Exception bool           `json:"exception,omitempty"` // an exception of the institution is a reason
-	At        int64          `json:"at"`                  // when the keeper collected it, in seconds since 1970
+	Exception bool           `json:"exception,omitempty"` // an exception (local override) was among the reasons
+	At        int64          `json:"at"`                  // time of collection, in Unix seconds
 }
 
-// maxSample is how many stopped payments a counter keeps until the next call of takeCounts.
+// maxSample is the maximum number of stopped payments in a sample.
 const maxSample = 256
 
-// sample has up to maxSample payments that were stopped since the last call of takeCounts.
+// sample holds the first payments stopped since the last call to takeCounts.
 type sample struct {
 	next  atomic.Uint32
 	stops [maxSample]struct {
@@ -66,7 +68,7 @@ type sample struct {
 	}
 }
 
-// takeCounts returns the counts and the stopped payments since the last call, and sets the counts to zero.
+// takeCounts returns the counts and the sampled stopped payments, and resets both.
 func (c *counter) takeCounts() (a answerCounts, stops []stoppedPayment) {
 	for i := range c.answers {
 		a[i] = c.answers[i].Swap(0)
@@ -74,8 +76,7 @@ func (c *counter) takeCounts() (a answerCounts, stops []stoppedPayment) {
 	if c.sample.Load().next.Load() == 0 {
 		return a, nil
 	}
-	// A check that is still writing has the old sample. If its stopped payment is not written yet,
-	// the payment is left out.
+	// A concurrent check may still be writing to the old sample. Its payment is then dropped.
 	oldSample := c.sample.Swap(&sample{})
 	for i := range oldSample.stops {
 		if slot := &oldSample.stops[i]; slot.written.Load() {
@@ -99,8 +100,8 @@ func (c *counter) addStop(payee uint64, v *risk.Verdict) {
 	slot.written.Store(true)
 }
 
-// newStoppedPayment returns the stopped payment for a verdict. It names the newest listing among
-// the reasons, because the payment might have passed without it.
+// newStoppedPayment summarizes a verdict. If several listings are among the reasons, it records the
+// newest, which is the most likely to have changed the outcome.
 func newStoppedPayment(payee uint64, v *risk.Verdict) stoppedPayment {
 	s := stoppedPayment{Payee: payee}
 	for i := range v.Reasons {
@@ -116,7 +117,8 @@ func newStoppedPayment(payee uint64, v *risk.Verdict) stoppedPayment {
 	return s
 }
 
-// payeeKey returns the beginning of the payee's token, or of the first subject's if the payment names no payee.
+// payeeKey returns the first 8 bytes of the payee's token (the keyed hash of its identifier). If
+// the query has no payee, it uses the first subject instead.
 func payeeKey(q *check.Query) uint64 {
 	i := max(0, slices.IndexFunc(q.Subjects, func(s check.Subject) bool { return s.Role == risk.RolePayee }))
 	if i >= len(q.Subjects) || len(q.Subjects[i].Asked) == 0 {
@@ -126,17 +128,19 @@ func payeeKey(q *check.Query) uint64 {
 	return binary.LittleEndian.Uint64(token[:])
 }
 
-// counterOf returns nil for an institution that this node does not serve. A nil Keeper serves nobody.
-func (k *Keeper) counterOf(institution string) *counter {
+// lookupCounter returns the institution's counter. It returns nil if k is nil or the node does not
+// serve the institution.
+func (k *Keeper) lookupCounter(institution string) *counter {
 	if k == nil {
 		return nil
 	}
 	return k.counters[institution]
 }
 
-// Count adds the answers to the payments of one message. Uncertain answers are not compared with usual hours.
+// Count records the answers to one request, indexed by advice. Uncertain answers are ignored when
+// looking for an unusual share of stopped payments.
 func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]uint32) {
-	c := k.counterOf(institution)
+	c := k.lookupCounter(institution)
 	if c == nil {
 		return
 	}
@@ -150,9 +154,10 @@ func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]ui
 	}
 }
 
-// RecordStoppedPayment records a stopped payment.
+// RecordStoppedPayment adds a stopped payment to the sample that is used to find the cause of a
+// rise.
 func (k *Keeper) RecordStoppedPayment(q *check.Query, v *risk.Verdict) {
-	if c := k.counterOf(q.Institution); c != nil {
+	if c := k.lookupCounter(q.Institution); c != nil {
 		c.addStop(payeeKey(q), v)
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// demoNode stands for the node in the ids of made-up counts.
+// demoNode is the node name used in the record IDs of demo counts.
 const demoNode = "practice"
 
-// AddDemoPayments adds made-up payments of past hours to the records of a node that does not run. When the
-// node runs, it adds its own counts to them.
+// AddDemoPayments writes synthetic hourly payment counts to the records of a stopped node. Once the
+// node is running, it reports the sum of these counts and its real counts.
 func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHour) error {
 	store := shared.New(e)
 	year, err := store.Open(yearKind)

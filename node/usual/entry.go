@@ -5,79 +5,80 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// The ids of entries in the inbox.
+// IDs of inbox entries.
 const (
-	stoppedEntry = "payments-stopped"
-	doubtedEntry = "listings-doubted" // at the hub, the reporter's id follows
+	stoppedEntryID = "payments-stopped"
+	doubtedEntryID = "listings-doubted" // at the hub, followed by the reporter ID
 )
 
-// explainInterval is how many seconds pass until the keeper looks again for the cause of an unusual share
-// of stopped payments.
-const explainInterval = 15
+// causeSearchInterval is the minimum number of seconds between two searches for the cause of an
+// unusual share of stopped payments.
+const causeSearchInterval = 15
 
-// updatePeriod updates an unusual period: whether the high share lasts, and whether its cause is
-// still the same. The cause can change at once, if a wrong list is undone and another wrong list
-// follows.
-func (k *Keeper) updatePeriod(institution string, now int64, past *history) error {
-	period := past.newestPeriod()
+// updatePeriod extends the current unusual period if the share of stopped payments is still high,
+// and checks whether the cause has changed. The cause can change without a gap, for example when
+// one bad import is undone and another follows.
+func (k *Keeper) updatePeriod(institution string, now int64, hist *history) error {
+	period := hist.newestPeriod()
 	if institution == k.Institution() {
 		k.isRisen.Store(true)
 	}
-	recent := past.last.sumSince(now - minuteSeconds + 1)
+	recent := hist.recent.sumSince(now - minuteSeconds + 1)
 	if recent.Stopped == 0 || recent.share() < period.Limit || period.To >= now {
 		return nil
 	}
-	if now-period.To > explainInterval {
+	if now-period.To > causeSearchInterval {
 		period.Share = 0
 	}
 	period.To = now
-	if err := k.records.Put(encodeRecord(periodsPrefix+institution, past.periods, now, weekSeconds)); err != nil {
+	if err := k.records.Put(encodeRecord(periodsPrefix+institution, hist.periods, now, weekSeconds)); err != nil {
 		return err
 	}
-	// The import that is the cause may be too old to be found again.
-	if now-k.explainedAt[institution] < explainInterval || period.Import > 0 && period.Import+maxLeaves < k.size() {
+	// Keep the recorded cause if its import is now too old for findCause to see.
+	if now-k.causeSearchedAt[institution] < causeSearchInterval || period.Import > 0 && period.Import+maxLeaves < k.ledgerSize() {
 		return nil
 	}
-	k.explainedAt[institution] = now
-	stops, err := k.stopsSince(institution, now-minuteSeconds+1, now, past)
+	k.causeSearchedAt[institution] = now
+	stops, err := k.stopsSince(institution, now-minuteSeconds+1, now, hist)
 	if err != nil || len(stops) < minPayees {
 		return err
 	}
-	mainCause, err := findCause(k.state, k.size(), 1000*past.lastUsualTime(period.From), stops)
+	mainCause, err := findCause(k.state, k.ledgerSize(), 1000*hist.lastUsualTime(period.From), stops)
 	if err != nil {
 		return err
 	}
-	found := rise{startedAt: mainCause.firstStopAt, usualShare: period.UsualShare}
-	if mainCause.replaces(period, recent.share()) {
-		period.Reason, period.Import, period.Share = mainCause.reason, firstLeafOf(mainCause.imported), recent.share()
-		if err := k.records.Put(encodeRecord(periodsPrefix+institution, past.periods, now, weekSeconds)); err != nil {
+	spike := rise{startedAt: mainCause.firstStopAt, usualShare: period.UsualShare}
+	if mainCause.shouldReplace(period, recent.share()) {
+		period.Reason, period.Import, period.Share = mainCause.reason, firstLeaf(mainCause.importRun), recent.share()
+		if err := k.records.Put(encodeRecord(periodsPrefix+institution, hist.periods, now, weekSeconds)); err != nil {
 			return err
 		}
-	} else if found.startedAt = k.findOutdatedStart(institution, period, &mainCause, past.last); found.startedAt == 0 {
+	} else if spike.startedAt = k.staleEntryStart(institution, period, &mainCause, hist.recent); spike.startedAt == 0 {
 		return nil
 	}
-	found.counts = past.last.sumSince(found.startedAt)
-	return k.reportRise(institution, found, &mainCause)
+	spike.counts = hist.recent.sumSince(spike.startedAt)
+	return k.reportRise(institution, spike, &mainCause)
 }
 
-// findOutdatedStart returns the start time in the entry if the entry has to be corrected, because the import has gone on or
-// the share has risen much further. Otherwise it returns zero.
-func (k *Keeper) findOutdatedStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
-	e := k.inbox.Get(stoppedEntry)
-	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeafOf(mainCause.imported) != period.Import {
+// staleEntryStart reports whether the inbox entry is out of date, either because the import has
+// grown or because the share has risen by half. If so, it returns the entry's start time in Unix
+// seconds. Otherwise it returns zero.
+func (k *Keeper) staleEntryStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
+	e := k.inbox.Get(stoppedEntryID)
+	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeaf(mainCause.importRun) != period.Import {
 		return 0
 	}
 	start := e.SinceMs / 1000
-	if mainCause.imported != nil && e.UndoTo < mainCause.imported.To || 2*hundredthsOfPercent(recent.sumSince(start).share()) >= 3*e.Share {
+	if mainCause.importRun != nil && e.UndoTo < mainCause.importRun.To || 2*hundredthsOfPercent(recent.sumSince(start).share()) >= 3*e.Share {
 		return start
 	}
 	return 0
 }
 
-// beginPeriod records a new unusual period with its cause, and makes the entry. It does nothing if another node of the
-// institution has already recorded the period.
-func (k *Keeper) beginPeriod(institution string, found rise, now int64, start int64, stops []stoppedPayment) error {
-	mainCause, err := findCause(k.state, k.size(), 1000*start, stops)
+// startPeriod records a new unusual period and creates its inbox entry. It does nothing if another
+// node of the institution has already recorded the period.
+func (k *Keeper) startPeriod(institution string, spike rise, now int64, lastUsual int64, stops []stoppedPayment) error {
+	mainCause, err := findCause(k.state, k.ledgerSize(), 1000*lastUsual, stops)
 	if err != nil {
 		return err
 	}
@@ -94,20 +95,20 @@ func (k *Keeper) beginPeriod(institution string, found rise, now int64, start in
 		for len(periods) > 0 && now-periods[0].To > weekSeconds {
 			periods = periods[1:]
 		}
-		periods = append(periods, unusualPeriod{From: found.startedAt, To: now, Limit: found.limit, CountsBefore: found.earlier, UsualShare: found.usualShare, Reason: mainCause.reason, Import: firstLeafOf(mainCause.imported), Share: found.share()})
+		periods = append(periods, unusualPeriod{From: spike.startedAt, To: now, Limit: spike.limit, CountsBefore: spike.baseline, UsualShare: spike.usualShare, Reason: mainCause.reason, Import: firstLeaf(mainCause.importRun), Share: spike.share()})
 		return []shared.Record{encodeRecord(periodsPrefix+institution, periods, now, weekSeconds)}, nil
 	}); err != nil || !isNewPeriod {
 		return err
 	}
-	k.explainedAt[institution] = now
-	return k.reportRise(institution, found, &mainCause)
+	k.causeSearchedAt[institution] = now
+	return k.reportRise(institution, spike, &mainCause)
 }
 
-// reportRise makes or corrects the entry. If new listings of another reporter are the cause, it also records a hint for
-// the hub.
-func (k *Keeper) reportRise(institution string, found rise, mainCause *cause) error {
-	if mainCause.imported != nil && mainCause.imported.Reporter != k.reporterID() {
-		if err := k.recordHint(mainCause.imported); err != nil {
+// reportRise creates or updates the inbox entry. If the cause is another institution's import, it
+// also queues a hint for the hub (see hints.go).
+func (k *Keeper) reportRise(institution string, spike rise, mainCause *cause) error {
+	if mainCause.importRun != nil && mainCause.importRun.Reporter != k.reporterID() {
+		if err := k.recordHint(mainCause.importRun); err != nil {
 			return err
 		}
 	}
@@ -119,27 +120,27 @@ func (k *Keeper) reportRise(institution string, found rise, mainCause *cause) er
 	if err != nil {
 		return err
 	}
-	return k.inbox.Put(stoppedEntry, func(e *apiv1.InboxEntry) bool { return k.fillEntry(e, found, mainCause, head.Active) })
+	return k.inbox.Put(stoppedEntryID, func(e *apiv1.InboxEntry) bool { return k.fillEntry(e, spike, mainCause, head.Active) })
 }
 
-// fillEntry fills in the entry, and reports whether the entry becomes new. An open entry stays with the colleague who
-// has taken it if the reason is the same.
-func (k *Keeper) fillEntry(e *apiv1.InboxEntry, found rise, mainCause *cause, rules uint32) (needsAction bool) {
+// fillEntry fills in the inbox entry and reports whether it should be marked as new. If the entry
+// is open and the cause is unchanged, the entry keeps its state and its assignee.
+func (k *Keeper) fillEntry(e *apiv1.InboxEntry, spike rise, mainCause *cause, rulesVersion uint32) (needsAction bool) {
 	causeFields := func() any { return [...]any{e.Reason, e.Reporter, e.UndoFrom, e.RulesVersion} }
-	earlierFields := causeFields()
-	e.What, e.SinceMs, e.Share, e.UsualShare = "payments_stopped", 1000*found.startedAt, hundredthsOfPercent(found.share()), hundredthsOfPercent(found.usualShare)
+	oldFields := causeFields()
+	e.What, e.SinceMs, e.Share, e.UsualShare = "payments_stopped", 1000*spike.startedAt, hundredthsOfPercent(spike.share()), hundredthsOfPercent(spike.usualShare)
 	e.Reason, e.Tenths = mainCause.reason, mainCause.tenths
 	e.Reporter, e.Count, e.UndoFrom, e.UndoTo, e.RulesVersion = "", 0, 0, 0, 0
 	switch mainCause.reason {
 	case causeListings:
-		e.Count, e.UndoFrom, e.UndoTo = uint32(mainCause.imported.Listings), mainCause.imported.From, mainCause.imported.To
-		if mainCause.imported.Reporter != k.reporterID() {
-			e.Reporter = mainCause.imported.Reporter.String()
+		e.Count, e.UndoFrom, e.UndoTo = uint32(mainCause.importRun.Listings), mainCause.importRun.From, mainCause.importRun.To
+		if mainCause.importRun.Reporter != k.reporterID() {
+			e.Reporter = mainCause.importRun.Reporter.String()
 		}
 	case causeRules:
-		e.RulesVersion = rules
+		e.RulesVersion = rulesVersion
 	}
-	return e.State == "done" || earlierFields != causeFields()
+	return e.State == "done" || oldFields != causeFields()
 }
 
 func hundredthsOfPercent(share float64) uint32 { return uint32(share*10_000 + 0.5) }

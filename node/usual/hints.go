@@ -19,18 +19,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A hint says that new listings stop unusually many payments. A member knows the reporter id of another
-// member, but not its nodes. So each node sends hints about doubtful listings to the hub's nodes, and asks
-// them for hints about its own institution's listings. A hint has a reporter and a time, which are both in
-// the ledger already. It has no data about payments.
+// A hint is a notice that the listings of an import are stopping unusually many payments. The
+// institution that imported them, the reporter, should be warned. But other members know the
+// reporter only by a pseudonymous ID and cannot contact its nodes. So each node sends its hints to
+// the hub, the network's central institution, and polls the hub for hints about its own imports.
+//
+// A hint contains only a reporter ID and a time, both of which are already in the ledger. It
+// contains no payment data.
 
 const (
 	exchangeInterval = 10 * time.Second
 	exchangeTimeout  = 10 * time.Second
-	// hubCheckInterval is how long a node remembers whether another node belongs to the hub.
+	// hubCheckInterval is how long peerInfo.belongsToHub is cached.
 	hubCheckInterval = time.Hour
-	// maxHintsPerDay is how many hints the hub accepts from an institution in a day, because a member could make them
-	// up.
+	// maxHintsPerDay limits the hints that the hub accepts from one institution, since a member
+	// could fabricate them.
 	maxHintsPerDay = 5
 	hintRetention  = 7 * 24 * time.Hour
 )
@@ -40,32 +43,33 @@ type hints struct {
 	records    *shared.Set
 	wakeSignal chan struct{} // capacity 1; wakes exchangeHints
 
-	// Only the goroutine that exchanges hints uses these fields.
-	otherNodes      map[risk.ID]*otherNode
-	completeImports map[string]bool // imports whose entries need no more corrections
-	lastFault       lastFault
+	// The following fields are owned by the exchangeHints goroutine.
+	peers           map[risk.ID]*peerInfo
+	finishedImports map[string]bool // imports whose inbox entries are final
+	exchangeErrors  errorLogger
 }
 
-// otherNode is a node of another institution.
-type otherNode struct {
-	nextCheck    time.Time // when it is asked again whether it belongs to the hub
+// peerInfo describes a node of another institution.
+type peerInfo struct {
+	nextCheck    time.Time // when belongsToHub expires
 	belongsToHub bool
 }
 
 func (h *hints) open(records *shared.Store) (err error) {
-	h.wakeSignal, h.otherNodes, h.completeImports = make(chan struct{}, 1), map[risk.ID]*otherNode{}, map[string]bool{}
+	h.wakeSignal, h.peers, h.finishedImports = make(chan struct{}, 1), map[risk.ID]*peerInfo{}, map[string]bool{}
 	h.records, err = records.Open(shared.Kind{Name: "hints", MaxRecords: 10_000, MaxBytes: 4 << 20, RemovedRetention: hintRetention})
 	return err
 }
 
-// These are the prefixes of the records' ids. Only the hub's nodes have the last two.
+// Record ID prefixes. The last two are used only on the hub's nodes.
 const (
-	unsentPrefix   = "noticed/"  // REPORTER/TIME: a hint that the hub does not have yet
-	hintPrefix     = "hint/"     // REPORTER/TIME/SENDER: the time when the import began
-	reporterPrefix = "reporter/" // INSTITUTION: the reporter id that it claims
+	unsentPrefix   = "noticed/"  // REPORTER/TIME: a hint not yet sent to the hub
+	hintPrefix     = "hint/"     // REPORTER/TIME/SENDER: start time of the import
+	reporterPrefix = "reporter/" // INSTITUTION: its claimed reporter ID
 )
 
-// recordHint records a hint about an import. Any node of the institution can send it to the hub.
+// recordHint queues a hint about an import. The queue is shared, so any node of the institution may
+// send the hint.
 func (k *Keeper) recordHint(run *importrun.Run) error {
 	id := unsentPrefix + run.Reporter.String() + "/" + strconv.FormatInt(run.At, 10)
 	if err := k.hints.records.Put(shared.Record{ID: id, EndsAt: k.Now().Add(hintRetention).UnixMilli()}); err != nil {
@@ -78,13 +82,13 @@ func (k *Keeper) recordHint(run *importrun.Run) error {
 	return nil
 }
 
-// unsentHints returns hints that the hub does not know yet, with the ids of their records.
+// unsentHints returns up to maxHintsPerDay queued hints and their record IDs.
 func (h *hints) unsentHints() (list []*apiv1.ListingHint, ids []string) {
 	for r := range h.records.All() {
 		if rest, ok := strings.CutPrefix(r.ID, unsentPrefix); ok && len(list) < maxHintsPerDay {
-			reporter, text, _ := strings.Cut(rest, "/")
-			at, _ := strconv.ParseInt(text, 10, 64)
-			list, ids = append(list, &apiv1.ListingHint{Reporter: reporter, SinceMs: at}), append(ids, r.ID)
+			reporter, timeText, _ := strings.Cut(rest, "/")
+			sinceMillis, _ := strconv.ParseInt(timeText, 10, 64)
+			list, ids = append(list, &apiv1.ListingHint{Reporter: reporter, SinceMs: sinceMillis}), append(ids, r.ID)
 		}
 	}
 	return list, ids
@@ -95,7 +99,7 @@ func (k *Keeper) exchangeHints(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		if err := k.exchangeOnce(ctx); ctx.Err() == nil {
-			k.hints.lastFault.logOnce(k.Log, "cannot exchange hints about listings with the hub", err)
+			k.hints.exchangeErrors.logOnce(k.Log, "cannot exchange hints about listings with the hub", err)
 		}
 		select {
 		case <-k.hints.wakeSignal:
@@ -106,21 +110,22 @@ func (k *Keeper) exchangeHints(ctx context.Context) {
 	}
 }
 
-// exchangeOnce sends the recorded hints to the hub, and makes an entry for each hint about the institution's own
-// listings. At the hub, it also corrects the entries about listings of other reporters.
+// exchangeOnce sends the queued hints to the hub, and creates an inbox entry for each hint received
+// about this institution's imports. On a hub node, it also refreshes the entries about other
+// reporters.
 func (k *Keeper) exchangeOnce(ctx context.Context) error {
 	ownReporter := k.reporterID()
-	noticed, ids := k.hints.unsentHints()
-	if ownReporter.IsZero() && len(noticed) == 0 {
+	unsent, ids := k.hints.unsentHints()
+	if ownReporter.IsZero() && len(unsent) == 0 {
 		return nil
 	}
-	req, out := &apiv1.ExchangeHintsRequest{Noticed: noticed}, (*apiv1.ExchangeHintsResponse)(nil)
+	req, resp := &apiv1.ExchangeHintsRequest{Noticed: unsent}, (*apiv1.ExchangeHintsResponse)(nil)
 	if !ownReporter.IsZero() {
 		req.Reporter = ownReporter.String()
 	}
 	if k.isHubNode() {
 		var err error
-		if out, err = k.receiveHints(k.Institution(), req); err != nil && !isRefused(err) {
+		if resp, err = k.receiveHints(k.Institution(), req); err != nil && !isRefused(err) {
 			return err
 		}
 	} else {
@@ -129,10 +134,10 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 			return err
 		}
 		if len(nodes) == 0 {
-			return nil // no node of the hub answers yet
+			return nil // no hub node is reachable yet
 		}
 		for _, node := range nodes {
-			if out, err = k.exchangeWith(ctx, node, req); err == nil || isRefused(err) {
+			if resp, err = k.exchangeWith(ctx, node, req); err == nil || isRefused(err) {
 				break
 			}
 		}
@@ -143,8 +148,8 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 	if err := k.hints.records.Remove(ids...); err != nil {
 		return err
 	}
-	for _, hint := range out.GetAboutYou() {
-		if err := k.updateDoubted(ownReporter, hint.SinceMs, ""); err != nil {
+	for _, hint := range resp.GetAboutYou() {
+		if err := k.refreshDoubtedEntry(ownReporter, hint.SinceMs, ""); err != nil {
 			return err
 		}
 	}
@@ -157,33 +162,34 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 		if !ok || err != nil {
 			continue
 		}
-		at, _ := strconv.ParseInt(r.Value, 10, 64)
-		if err := k.updateDoubted(reporter, at, reporter.String()); err != nil {
+		importStart, _ := strconv.ParseInt(r.Value, 10, 64)
+		if err := k.refreshDoubtedEntry(reporter, importStart, reporter.String()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// updateDoubted makes or corrects the entry about an import until the import is over.
-func (k *Keeper) updateDoubted(reporter risk.ID, at int64, reporterName string) error {
-	importKey, now := reporter.String()+strconv.FormatInt(at, 10), k.Now().UnixMilli()
-	if k.hints.completeImports[importKey] {
+// refreshDoubtedEntry creates or updates the inbox entry about the import that was in progress at
+// unixMillis. Once the import has finished, further calls do nothing.
+func (k *Keeper) refreshDoubtedEntry(reporter risk.ID, unixMillis int64, reporterName string) error {
+	importKey, now := reporter.String()+strconv.FormatInt(unixMillis, 10), k.Now().UnixMilli()
+	if k.hints.finishedImports[importKey] {
 		return nil
 	}
-	run, err := findImport(k.state, k.size(), reporter, at)
+	run, err := findImport(k.state, k.ledgerSize(), reporter, unixMillis)
 	if err == nil && run != nil {
 		err = k.putDoubtedEntry(run, reporterName)
 	}
 	if err != nil {
 		return err
 	}
-	// This node may not have the import yet.
-	k.hints.completeImports[importKey] = run != nil && now-run.End > importrun.MaxLiftPause || now-at > time.Hour.Milliseconds()
+	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour.
+	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxLiftPause || now-unixMillis > time.Hour.Milliseconds()
 	return nil
 }
 
-// isRefused reports whether the hub has refused the hints. They are not sent again.
+// isRefused reports whether the hub rejected the hints. Rejected hints are not retried.
 func isRefused(err error) bool {
 	return slices.Contains([]codes.Code{codes.InvalidArgument, codes.ResourceExhausted}, status.Code(err))
 }
@@ -198,38 +204,39 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, req *apiv
 	return apiv1.NewHintsClient(conn).ExchangeHints(ctx, req)
 }
 
-// hubNodes returns the nodes of the hub. The ledger does not name them, so hubNodes sends an empty request to the nodes
-// of all other institutions. If two institutions claim to be the hub, it returns an error, so that neither gets a hint.
+// hubNodes returns the hub's nodes. The ledger does not record which nodes these are, so hubNodes
+// probes the nodes of all other institutions with an empty request. If two institutions claim to be
+// the hub, it returns an error, so that neither receives a hint.
 func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error) {
 	nodes, err := k.OtherNodes()
 	if err != nil {
 		return nil, err
 	}
-	var nodesToAsk []*risk.PutNode
+	var nodesToProbe []*risk.PutNode
 	for _, node := range nodes {
 		if node.Institution == k.Institution() {
 			continue
 		}
-		if k.hints.otherNodes[node.Node] == nil {
-			k.hints.otherNodes[node.Node] = &otherNode{}
+		if k.hints.peers[node.Node] == nil {
+			k.hints.peers[node.Node] = &peerInfo{}
 		}
-		if !k.Now().Before(k.hints.otherNodes[node.Node].nextCheck) {
-			nodesToAsk = append(nodesToAsk, node)
+		if !k.Now().Before(k.hints.peers[node.Node].nextCheck) {
+			nodesToProbe = append(nodesToProbe, node)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	_, errs := env.CallEach(k.Env, nodesToAsk, func(conn grpc.ClientConnInterface) (*apiv1.ExchangeHintsResponse, error) {
+	_, errs := env.CallEach(k.Env, nodesToProbe, func(conn grpc.ClientConnInterface) (*apiv1.ExchangeHintsResponse, error) {
 		return apiv1.NewHintsClient(conn).ExchangeHints(ctx, &apiv1.ExchangeHintsRequest{})
 	})
-	for i, node := range nodesToAsk {
-		switch other := k.hints.otherNodes[node.Node]; status.Code(errs[i]) {
-		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // the last three mean that it does not belong to the hub, or is too old
-			other.belongsToHub, other.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
+	for i, node := range nodesToProbe {
+		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
+		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // an error means not a hub node, or an old release
+			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}
 	for _, node := range nodes {
-		if other := k.hints.otherNodes[node.Node]; other == nil || !other.belongsToHub {
+		if peer := k.hints.peers[node.Node]; peer == nil || !peer.belongsToHub {
 			continue
 		}
 		if len(list) > 0 && list[0].Institution != node.Institution {
@@ -258,62 +265,62 @@ func (k *Keeper) receiveHints(member string, req *apiv1.ExchangeHintsRequest) (*
 	if len(req.Noticed) > maxHintsPerDay {
 		return nil, status.Errorf(codes.InvalidArgument, "noticed: %d hints are given; at most %d are allowed", len(req.Noticed), maxHintsPerDay)
 	}
-	var refused error
+	var firstErr error
 	for _, hint := range req.Noticed {
-		refused = cmp.Or(refused, k.receiveHint(member, hint))
+		firstErr = cmp.Or(firstErr, k.receiveHint(member, hint))
 	}
-	if refused != nil {
-		return nil, refused
+	if firstErr != nil {
+		return nil, firstErr
 	}
 	if req.Reporter == "" {
 		return &apiv1.ExchangeHintsResponse{}, nil
 	}
-	ownReporter, err := env.ParseReporter(req.Reporter)
+	claimedReporter, err := env.ParseReporter(req.Reporter)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if err := k.hints.records.Put(shared.Record{ID: reporterPrefix + member, Value: ownReporter.String()}); err != nil {
+	if err := k.hints.records.Put(shared.Record{ID: reporterPrefix + member, Value: claimedReporter.String()}); err != nil {
 		return nil, err
 	}
-	out, times := &apiv1.ExchangeHintsResponse{}, map[int64]bool{}
+	resp, seen := &apiv1.ExchangeHintsResponse{}, map[int64]bool{}
 	for r := range k.hints.records.All() {
-		if strings.HasPrefix(r.ID, reporterPrefix) && r.ID != reporterPrefix+member && r.Value == ownReporter.String() {
-			k.Log.Warn("two institutions claim the same reporting id, so neither gets hints about its listings", "reporter", ownReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
+		if strings.HasPrefix(r.ID, reporterPrefix) && r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {
+			k.Log.Warn("two institutions claim the same reporting id, so neither gets hints about its listings", "reporter", claimedReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
 			return &apiv1.ExchangeHintsResponse{}, nil
 		}
-		if at, _ := strconv.ParseInt(r.Value, 10, 64); strings.HasPrefix(r.ID, hintPrefix+ownReporter.String()+"/") && !times[at] {
-			times[at] = true
-			out.AboutYou = append(out.AboutYou, &apiv1.ListingHint{Reporter: ownReporter.String(), SinceMs: at})
+		if importStart, _ := strconv.ParseInt(r.Value, 10, 64); strings.HasPrefix(r.ID, hintPrefix+claimedReporter.String()+"/") && !seen[importStart] {
+			seen[importStart] = true
+			resp.AboutYou = append(resp.AboutYou, &apiv1.ListingHint{Reporter: claimedReporter.String(), SinceMs: importStart})
 		}
 	}
-	slices.SortFunc(out.AboutYou, func(a, b *apiv1.ListingHint) int { return cmp.Compare(a.SinceMs, b.SinceMs) })
-	return out, nil
+	slices.SortFunc(resp.AboutYou, func(a, b *apiv1.ListingHint) int { return cmp.Compare(a.SinceMs, b.SinceMs) })
+	return resp, nil
 }
 
-// receiveHint records a hint, and makes the hub's entry. It accepts few hints a day from a member, so that the member
-// cannot make the hub read the ledger again and again. It refuses hints about listings that do not exist.
+// receiveHint records a hint and creates the hub's inbox entry. It rejects hints about nonexistent
+// imports. Each hint costs a ledger scan, so hints are rate limited per member.
 func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 	reporter, err := env.ParseReporter(hint.Reporter)
 	if err != nil {
 		return status.Errorf(codes.InvalidArgument, "noticed: %v", err)
 	}
-	id, today := hintPrefix+reporter.String()+"/"+strconv.FormatInt(hint.SinceMs, 10)+"/"+member, 0
+	id, hintsToday := hintPrefix+reporter.String()+"/"+strconv.FormatInt(hint.SinceMs, 10)+"/"+member, 0
 	for r := range k.hints.records.All() {
 		if r.ID == id {
 			return nil
 		}
 		if strings.HasPrefix(r.ID, hintPrefix) && strings.HasSuffix(r.ID, "/"+member) && k.Now().Sub(time.UnixMilli(r.ChangedAt)) < 24*time.Hour {
-			today++
+			hintsToday++
 		}
 	}
-	if today >= maxHintsPerDay {
-		return status.Errorf(codes.ResourceExhausted, "noticed: the hub has accepted %d hints of this institution today, which is the most; call the hub", today)
+	if hintsToday >= maxHintsPerDay {
+		return status.Errorf(codes.ResourceExhausted, "noticed: the hub has accepted %d hints of this institution today, which is the most; call the hub", hintsToday)
 	}
-	run, err := findImport(k.state, k.size(), reporter, hint.SinceMs)
+	run, err := findImport(k.state, k.ledgerSize(), reporter, hint.SinceMs)
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if newest, _, _ := importrun.Read(k.state, k.size()-1); run == nil && newest != nil && newest.At < hint.SinceMs {
+	if newest, _, _ := importrun.Read(k.state, k.ledgerSize()-1); run == nil && newest != nil && newest.At < hint.SinceMs {
 		return status.Error(codes.Unavailable, "noticed: this node does not have the listings yet; try again")
 	}
 	if run == nil {
@@ -326,19 +333,19 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 	return k.putDoubtedEntry(run, reporter.String())
 }
 
-// putDoubtedEntry makes the entry about a doubtful import, or corrects it if the import has grown. Hints of several
-// members lead to one entry. At the hub, the entry names the reporter.
+// putDoubtedEntry creates the inbox entry about a suspect import, or updates it if the import has
+// grown. Hints from several members share one entry. reporter is empty except at the hub.
 func (k *Keeper) putDoubtedEntry(run *importrun.Run, reporter string) error {
-	if run.Reporter == k.reporterID() { // at the hub, about its own listings
+	if run.Reporter == k.reporterID() { // the hub's own import
 		reporter = ""
 	}
-	id := strings.TrimSuffix(doubtedEntry+"-"+reporter, "-")
+	id := strings.TrimSuffix(doubtedEntryID+"-"+reporter, "-")
 	if e := k.inbox.Get(id); e != nil && (e.UndoFrom > run.From || e.UndoFrom == run.From && e.UndoTo >= run.To) {
 		return nil
 	}
 	return k.inbox.Put(id, func(e *apiv1.InboxEntry) (needsAction bool) {
 		if needsAction = e.UndoFrom != run.From; needsAction {
-			e.Reason = "" // from an earlier import that was undone
+			e.Reason = "" // left over from an earlier, undone import
 		}
 		e.What, e.Reporter, e.SinceMs, e.Count, e.UndoFrom, e.UndoTo = "listings_doubted", reporter, run.At, uint32(run.Listings), run.From, run.To
 		return needsAction

@@ -11,12 +11,12 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// These are the prefixes of the records' ids. After the prefix come the institution and, except for unusual periods,
+// Record ID prefixes. The prefix is followed by the institution and, except for periodsPrefix, by
 // the node.
 const (
 	recentPrefix  = "recent/" // a lastHour
-	hourPrefix    = "hour/"   // the answerCounts of an hour; the id ends with its first second
-	stopsPrefix   = "stops/"  // a sample of stopped payments, while there are more than usual
+	hourPrefix    = "hour/"   // answerCounts; the ID ends with the start of the hour
+	stopsPrefix   = "stops/"  // sampled stopped payments during a rise
 	periodsPrefix = "spells/"
 )
 
@@ -35,16 +35,18 @@ func decode(r *shared.Record, dst any) error {
 	return nil
 }
 
-// encodeRecord encodes a record that ends retention seconds after the hour of now is over.
+// encodeRecord returns a JSON record that expires retention seconds after the end of the current
+// hour.
 func encodeRecord(id string, value any, now, retention int64) shared.Record {
 	data, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // numbers and texts can always be written
+		panic(err) // numbers and strings always marshal
 	}
 	return shared.Record{ID: id, Value: string(data), EndsAt: 1000 * (now - now%hourSeconds + hourSeconds + retention)}
 }
 
-// save writes the counts to the disk. Other nodes of the institution get them within a second.
+// save writes the counts to disk. They are replicated to the institution's other nodes within a
+// second.
 func (k *Keeper) save(institution string, now int64) error {
 	k.countsLock.Lock()
 	defer k.countsLock.Unlock()
@@ -67,78 +69,79 @@ func (k *Keeper) save(institution string, now int64) error {
 	return nil
 }
 
-// history has the earlier counts of an institution, from all nodes together.
+// history holds an institution's past counts, summed over all its nodes.
 type history struct {
 	week
-	last  lastHour
-	stops map[uint64]stoppedPayment
+	recent lastHour
+	stops  map[uint64]stoppedPayment
 }
 
-func (past *history) addStops(stops []stoppedPayment) {
+func (hist *history) addStops(stops []stoppedPayment) {
 	for _, s := range stops {
-		if s.At >= past.stops[s.Payee].At {
-			past.stops[s.Payee] = s
+		if s.At >= hist.stops[s.Payee].At {
+			hist.stops[s.Payee] = s
 		}
 	}
 }
 
-// addHour adds the hour of one node.
-func (past *history) addHour(start int64, a *answerCounts) {
-	i, isKnown := slices.BinarySearchFunc(past.hours, start, func(h hour, start int64) int { return cmp.Compare(h.at, start) })
-	if !isKnown {
-		past.hours = slices.Insert(past.hours, i, hour{at: start})
+// addHour adds one node's counts for the hour that starts at hourStart.
+func (hist *history) addHour(hourStart int64, a *answerCounts) {
+	i, exists := slices.BinarySearchFunc(hist.hours, hourStart, func(h hour, hourStart int64) int { return cmp.Compare(h.start, hourStart) })
+	if !exists {
+		hist.hours = slices.Insert(hist.hours, i, hour{start: hourStart})
 	}
-	past.hours[i].add(counts{a.compared(), a.stopped()})
+	hist.hours[i].add(counts{a.certainTotal(), a.stopped()})
 }
 
-// lastUsualTime returns a time at which the share was still usual, if the share has risen at the time
-// since. This is the last hour with payments that began at least an hour before. It may be much earlier,
-// because a wrong list can be in force for a night until somebody pays.
-func (past *history) lastUsualTime(since int64) int64 {
-	until := since - hourSeconds
-	for _, h := range slices.Backward(past.hours) {
-		if h.at <= until {
-			return h.at
+// lastUsualTime returns a time before riseStart at which the share of stopped payments was still
+// usual. It picks the latest hour that had payments and started at least an hour before riseStart.
+// That hour may be much earlier, because a bad import can go unnoticed through a night without
+// payments.
+func (hist *history) lastUsualTime(riseStart int64) int64 {
+	cutoff := riseStart - hourSeconds
+	for _, h := range slices.Backward(hist.hours) {
+		if h.start <= cutoff {
+			return h.start
 		}
 	}
-	return until
+	return cutoff
 }
 
-// readHistory adds up the records of all nodes, by institution.
+// readHistory sums the records of all nodes, by institution.
 func (k *Keeper) readHistory() (map[string]*history, error) {
-	all := map[string]*history{}
+	histories := map[string]*history{}
 	for r := range k.records.All() {
 		kind, rest, _ := strings.Cut(r.ID, "/")
 		institution, rest, _ := strings.Cut(rest, "/")
-		past := all[institution]
-		if past == nil {
-			past = &history{stops: map[uint64]stoppedPayment{}}
-			all[institution] = past
+		hist := histories[institution]
+		if hist == nil {
+			hist = &history{stops: map[uint64]stoppedPayment{}}
+			histories[institution] = hist
 		}
 		var err error
 		switch kind + "/" {
 		case recentPrefix:
 			var h lastHour
 			err = decode(&r, &h)
-			past.last.merge(h)
+			hist.recent.merge(h)
 		case periodsPrefix:
-			err = decode(&r, &past.periods)
+			err = decode(&r, &hist.periods)
 		case stopsPrefix:
 			var stops []stoppedPayment
 			err = decode(&r, &stops)
-			past.addStops(stops)
+			hist.addStops(stops)
 		case hourPrefix:
 			var h answerCounts
 			err = decode(&r, &h)
-			_, start, _ := strings.Cut(rest, "/")
-			first, parseErr := strconv.ParseInt(start, 10, 64)
+			_, startText, _ := strings.Cut(rest, "/")
+			hourStart, parseErr := strconv.ParseInt(startText, 10, 64)
 			if err = cmp.Or(err, parseErr); err == nil {
-				past.addHour(first, &h)
+				hist.addHour(hourStart, &h)
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	return all, nil
+	return histories, nil
 }

@@ -1,17 +1,17 @@
-// Package usual detects when a node stops more payments than usual, and finds the cause:
+// Package usual detects when a node stops more payments than usual, and finds the cause.
 //
-//   - counter.go: checks count their answers, by institution and advice
+//   - counter.go: counts answers, by institution and advice
 //   - share.go: decides whether a share of stopped payments is unusual
-//   - cause.go: finds the change in the ledger that is the cause
-//   - history.go: the counts of all nodes of the institution, on disk
-//   - year.go: the counts of a year, by hour and advice, for people and programs of the institution
-//   - keeper.go: compares the last hour with the week before
-//   - demopayments.go: adds payments of the past to a test network
-//   - entry.go: the entry of the inbox
-//   - hints.go: sends hints about new listings that stop unusually many payments, through the hub to their reporter
+//   - cause.go: finds the ledger change that caused a rise
+//   - history.go: stores the counts of all of the institution's nodes
+//   - year.go: keeps and serves a year of hourly counts
+//   - keeper.go: compares the last hour with the preceding week
+//   - demopayments.go: adds synthetic past payments to a test network
+//   - entry.go: maintains the inbox entry
+//   - hints.go: warns the institution whose listings caused a rise
 //
-// A node can serve an institution that has no node. It counts the payments of that institution separately,
-// and makes no entries for them.
+// A node can also serve institutions that run no node themselves. Their payments are counted
+// separately and never create inbox entries.
 package usual
 
 import (
@@ -30,15 +30,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// State is the part of the replicated state that explains a rise of the share of stopped payments.
-// The store implements it.
+// State is the part of the replicated state needed to find the cause of a rise. The store
+// implements it.
 type State interface {
 	importrun.Leaves
 	Network() (*risk.Network, error)
 	RulesHead() (risk.RulesHead, error)
 }
 
-// Inbox has the entries that people of the institution read and close.
+// Inbox holds notifications for the institution's staff.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
@@ -50,51 +50,51 @@ type Keeper struct {
 	apiv1.UnimplementedCountsServer
 	*env.Env
 	state      State
-	size       func() uint64 // of the ledger that this node answers from
+	ledgerSize func() uint64
 	inbox      Inbox
-	reporterID func() risk.ID // the institution's reporter id; zero if not known yet
+	reporterID func() risk.ID // the institution's ID in the ledger; zero until known
 
-	counters      map[string]*counter // by institution; never changes
-	records       *shared.Set         // of all nodes of the institution
-	year          *shared.Set         // of all these nodes; see yearKind
-	yearUpdatedAt int64               // the hour in which the records of the year were last updated
-	lastHours     map[string]lastHour
-	countsLock    sync.Mutex // held while unsaved is read or changed
-	unsaved       map[string]answerCounts
-	stops         map[string][]stoppedPayment // at this node, one for each payee
-	explainedAt   map[string]int64            // when the cause of an unusual share was looked for
-	isRisen       atomic.Bool
-	compareFault  lastFault
-	yearFault     lastFault
-	hints         hints
+	counters        map[string]*counter // by institution; read-only after New
+	records         *shared.Set         // shared among the institution's nodes
+	year            *shared.Set         // shared likewise; see yearKind
+	yearUpdatedAt   int64               // start of the hour in which updateYear last ran
+	lastHours       map[string]lastHour
+	countsLock      sync.Mutex // guards unsaved
+	unsaved         map[string]answerCounts
+	stops           map[string][]stoppedPayment // this node's sample, one per payee
+	causeSearchedAt map[string]int64            // by institution, in Unix seconds
+	isRisen         atomic.Bool
+	compareErrors   errorLogger
+	yearErrors      errorLogger
+	hints           hints
 }
 
-// lastFault logs a lasting fault only once.
-type lastFault struct{ text string }
+// errorLogger suppresses consecutive repeats of the same error.
+type errorLogger struct{ lastText string }
 
-func (f *lastFault) logOnce(log *slog.Logger, message string, err error) {
+func (f *errorLogger) logOnce(log *slog.Logger, message string, err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != f.text {
+	if text != "" && text != f.lastText {
 		log.Warn(message, "error", err)
 	}
-	f.text = text
+	f.lastText = text
 }
 
 const (
 	// countInterval is short, so that payments before and after a change are counted separately.
 	countInterval = time.Second
-	// countsPerComparison is how often Run collects the counts before it saves and compares them.
+	// countsPerComparison is the number of count intervals between two comparisons.
 	countsPerComparison = 5
-	// maxStops is how many stopped payments are kept: the newest ones, one for each payee.
+	// maxStops is the maximum number of stopped payments kept per institution.
 	maxStops = 200
 )
 
-// New returns the keeper of a node. The node's state must be open already.
-func New(e *env.Env, records *shared.Store, state State, size func() uint64, inbox Inbox, reporterID func() risk.ID) (*Keeper, error) {
-	k := &Keeper{Env: e, state: state, size: size, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHours: map[string]lastHour{}, unsaved: map[string]answerCounts{}, stops: map[string][]stoppedPayment{}, explainedAt: map[string]int64{}}
+// New returns a Keeper. The state must already be open.
+func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint64, inbox Inbox, reporterID func() risk.ID) (*Keeper, error) {
+	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHours: map[string]lastHour{}, unsaved: map[string]answerCounts{}, stops: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
 	for _, institution := range append([]string{e.Institution()}, e.Config.Serves...) {
 		c := &counter{}
 		c.sample.Store(&sample{})
@@ -108,11 +108,11 @@ func New(e *env.Env, records *shared.Store, state State, size func() uint64, inb
 		return nil, err
 	}
 	for institution := range k.counters {
-		var last lastHour
-		if err := k.readRecord(recentPrefix+institution+"/"+e.ID.String(), &last); err != nil {
+		var recent lastHour
+		if err := k.readRecord(recentPrefix+institution+"/"+e.ID.String(), &recent); err != nil {
 			return nil, err
 		}
-		k.lastHours[institution] = last
+		k.lastHours[institution] = recent
 	}
 	return k, k.hints.open(records)
 }
@@ -126,13 +126,13 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if k.collectCounts(); n%countsPerComparison != 0 {
 			continue
 		}
-		k.compareFault.logOnce(k.Log, "cannot compare the stopped payments with usual hours", k.saveAndCompare())
-		k.yearFault.logOnce(k.Log, "cannot save the counts of payments for the year", k.updateYear(k.Now().Unix()))
+		k.compareErrors.logOnce(k.Log, "cannot compare the stopped payments with usual hours", k.saveAndCompare())
+		k.yearErrors.logOnce(k.Log, "cannot save the counts of payments for the year", k.updateYear(k.Now().Unix()))
 	}
 	return nil
 }
 
-// Flush saves the counts of the last seconds when the node ends.
+// Flush saves any unsaved counts. It is called at shutdown.
 func (k *Keeper) Flush() error {
 	k.collectCounts()
 	return k.saveAll()
@@ -141,7 +141,7 @@ func (k *Keeper) Flush() error {
 // IsRisen reports whether more payments of the node's institution are stopped than usual.
 func (k *Keeper) IsRisen() bool { return k.isRisen.Load() }
 
-// collectCounts adds the new counts of checks to the last hour.
+// collectCounts moves the values of the counters into lastHours and unsaved.
 func (k *Keeper) collectCounts() {
 	k.countsLock.Lock()
 	defer k.countsLock.Unlock()
@@ -152,12 +152,12 @@ func (k *Keeper) collectCounts() {
 		if newCounts == (answerCounts{}) {
 			continue
 		}
-		last, unsaved := k.lastHours[institution], k.unsaved[institution]
-		last.add(now, counts{newCounts.compared(), newCounts.stopped()})
+		recent, unsaved := k.lastHours[institution], k.unsaved[institution]
+		recent.add(now, counts{newCounts.certainTotal(), newCounts.stopped()})
 		for advice, n := range newCounts {
 			unsaved[advice] += n
 		}
-		k.lastHours[institution], k.unsaved[institution] = last, unsaved
+		k.lastHours[institution], k.unsaved[institution] = recent, unsaved
 	}
 }
 
@@ -176,59 +176,59 @@ func (k *Keeper) saveAndCompare() error {
 	if err := k.saveAll(); err != nil {
 		return err
 	}
-	all, err := k.readHistory()
+	histories, err := k.readHistory()
 	if err != nil {
 		return err
 	}
-	for institution, past := range all {
-		if k.counters[institution] == nil { // it is not served any more
+	for institution, hist := range histories {
+		if k.counters[institution] == nil { // no longer served by this node
 			continue
 		}
-		if err := k.compare(institution, now, past); err != nil {
+		if err := k.compare(institution, now, hist); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// recordStops keeps the newest stop of each payee.
+// recordStops adds stops to the sample, keeping only the newest per payee.
 func (k *Keeper) recordStops(institution string, now int64, stops []stoppedPayment) {
-	all := k.stops[institution]
+	merged := k.stops[institution]
 	for _, s := range stops {
 		s.At = now
-		all = append(slices.DeleteFunc(all, func(kept stoppedPayment) bool { return kept.Payee == s.Payee }), s)
+		merged = append(slices.DeleteFunc(merged, func(old stoppedPayment) bool { return old.Payee == s.Payee }), s)
 	}
-	k.stops[institution] = slices.Clone(all[max(0, len(all)-maxStops):])
+	k.stops[institution] = slices.Clone(merged[max(0, len(merged)-maxStops):])
 }
 
-// compare looks for an unusual share of stopped payments in the last hour, or updates the period
-// that it has found earlier.
-func (k *Keeper) compare(institution string, now int64, past *history) error {
-	if period := past.newestPeriod(); period != nil && !period.isOver(now) {
-		return k.updatePeriod(institution, now, past)
+// compare updates the current unusual period if there is one. Otherwise it looks for an unusual
+// share of stopped payments in the last hour.
+func (k *Keeper) compare(institution string, now int64, hist *history) error {
+	if period := hist.newestPeriod(); period != nil && !period.isOver(now) {
+		return k.updatePeriod(institution, now, hist)
 	}
 	if institution == k.Institution() {
 		k.isRisen.Store(false)
 	}
-	found, ok := past.findRise(past.last, now)
+	spike, ok := hist.findRise(hist.recent, now)
 	if !ok {
 		return nil
 	}
-	stops, err := k.stopsSince(institution, found.startedAt, now, past)
+	stops, err := k.stopsSince(institution, spike.startedAt, now, hist)
 	if err != nil || len(stops) < minPayees {
 		return err
 	}
-	return k.beginPeriod(institution, found, now, past.lastUsualTime(found.startedAt), stops)
+	return k.startPeriod(institution, spike, now, hist.lastUsualTime(spike.startedAt), stops)
 }
 
-// stopsSince returns one stopped payment for each payee, from all nodes of the institution. It also saves this node's
-// sample for the other nodes, because each node answers for only some of the payees.
-func (k *Keeper) stopsSince(institution string, since, now int64, past *history) ([]stoppedPayment, error) {
-	if ownStops := k.stops[institution]; len(ownStops) > 0 {
-		if err := k.records.Put(encodeRecord(stopsPrefix+institution+"/"+k.ID.String(), ownStops, now, hourSeconds)); err != nil {
+// stopsSince returns one stopped payment per payee, drawn from all of the institution's nodes. It
+// also publishes this node's sample, because each node sees only some of the payees.
+func (k *Keeper) stopsSince(institution string, since, now int64, hist *history) ([]stoppedPayment, error) {
+	if localStops := k.stops[institution]; len(localStops) > 0 {
+		if err := k.records.Put(encodeRecord(stopsPrefix+institution+"/"+k.ID.String(), localStops, now, hourSeconds)); err != nil {
 			return nil, err
 		}
-		past.addStops(ownStops)
+		hist.addStops(localStops)
 	}
-	return slices.DeleteFunc(slices.Collect(maps.Values(past.stops)), func(s stoppedPayment) bool { return s.At < since }), nil
+	return slices.DeleteFunc(slices.Collect(maps.Values(hist.stops)), func(s stoppedPayment) bool { return s.At < since }), nil
 }

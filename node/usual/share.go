@@ -12,29 +12,28 @@ const (
 	hourSeconds   = 60 * minuteSeconds
 	daySeconds    = 24 * hourSeconds
 	weekSeconds   = 7 * daySeconds
-	// calmTime is how long the share must be usual before an unusual period is over. The share of the last minute
-	// decides whether it is usual.
-	calmTime = 5 * minuteSeconds
+	// cooldownSeconds is how long the per-minute share must stay below the limit for an unusual
+	// period to end.
+	cooldownSeconds = 5 * minuteSeconds
 )
 
 const (
-	// minFactor is the factor between the highest share of the last week and the lowest unusual share. For high shares,
-	// limitOf has another rule.
+	// minFactor is how many times higher than last week's peak a share must be to count as unusual.
+	// See unusualThreshold for the exception.
 	minFactor = 3
-	// minPayees is the lowest number of payees with stopped payments in an unusual time. One merchant with many
-	// stopped payments is no sign of a wrong list.
+	// minPayees is the minimum number of distinct payees with stopped payments in a rise. Many
+	// stopped payments to a single merchant do not indicate a bad import.
 	minPayees = 20
-	// minPayments is the lowest number of payments for which a share is computed. Quiet hours are added up until they
-	// have so many.
+	// minPayments is the minimum sample size for computing a share. Quiet hours are combined until
+	// they reach it.
 	minPayments = 100
 	// minShare is the lowest unusual share, even if nothing was stopped before.
 	minShare = 0.001
-	// minFirstDayShare is the lowest unusual share on the first day, because the usual shares of the other hours are
-	// not known yet.
+	// minFirstDayShare replaces minShare during a node's first day, when it has not yet seen a full
+	// daily cycle.
 	minFirstDayShare = 0.5
 )
 
-// counts are numbers of payments.
 type counts struct {
 	Payments uint64 `json:"p"`
 	Stopped  uint64 `json:"s,omitempty"`
@@ -56,40 +55,40 @@ func (c counts) share() float64 {
 	return float64(c.Stopped) / float64(c.Payments)
 }
 
-// part has the payments of a second, or of a minute that is over.
-type part struct {
+// bucket holds the counts of one second or, for older data, of one minute.
+type bucket struct {
 	At int64 `json:"at"`
 	counts
 }
 
-// lastHour has the payments of the last hour, the oldest first.
-type lastHour []part
+// lastHour holds the buckets of the last hour, oldest first.
+type lastHour []bucket
 
-// add adds the payments of the current second. It merges the older seconds of each minute, and drops payments that are
-// older than an hour.
+// add appends the counts of the current second. It merges buckets older than two minutes into
+// minute buckets, and drops buckets older than an hour.
 func (h *lastHour) add(now int64, other counts) {
-	var parts lastHour
-	for _, p := range append(*h, part{now, other}) {
+	var buckets lastHour
+	for _, p := range append(*h, bucket{now, other}) {
 		if p.At < now-2*minuteSeconds {
 			p.At -= p.At % minuteSeconds
 		}
-		p.At = min(p.At, now) // the clock was set back
-		if n := len(parts); n > 0 && parts[n-1].At >= p.At {
-			parts[n-1].add(p.counts)
+		p.At = min(p.At, now) // in case the clock was set back
+		if n := len(buckets); n > 0 && buckets[n-1].At >= p.At {
+			buckets[n-1].add(p.counts)
 		} else if p.At > now-hourSeconds {
-			parts = append(parts, p)
+			buckets = append(buckets, p)
 		}
 	}
-	*h = parts
+	*h = buckets
 }
 
-// merge adds the payments of another node.
+// merge adds the buckets of another node.
 func (h *lastHour) merge(other lastHour) {
 	*h = append(*h, other...)
-	slices.SortStableFunc(*h, func(a, b part) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(*h, func(a, b bucket) int { return cmp.Compare(a.At, b.At) })
 }
 
-// sumSince adds up the payments from a time on.
+// sumSince sums the buckets at or after from.
 func (h lastHour) sumSince(from int64) (sum counts) {
 	for _, p := range h {
 		if p.At >= from {
@@ -99,39 +98,38 @@ func (h lastHour) sumSince(from int64) (sum counts) {
 	return sum
 }
 
-// hour has the payments of an hour.
 type hour struct {
-	at int64 // its first second
+	start int64
 	counts
 }
 
-// unusualPeriod is a time in which an unusual share of payments was stopped.
+// unusualPeriod is an interval during which an unusual share of payments was stopped.
 type unusualPeriod struct {
 	From  int64   `json:"from"`
 	To    int64   `json:"to"`
 	Limit float64 `json:"limit"` // the lowest unusual share
 
-	// CountsBefore counts usual payments before the period, and UsualShare is their highest share. The next
-	// period is compared with them if there are too few other usual payments, because most payments of the
-	// hour belong to this period.
+	// CountsBefore and UsualShare are the baseline that this period was compared with. The next
+	// period reuses them if there are too few other usual payments.
 	CountsBefore counts  `json:"before,omitzero"`
 	UsualShare   float64 `json:"usual,omitempty"`
 
-	// Reason and Import are the cause. Import is the first leaf of an import. Share is the share of stopped payments
-	// when the cause was found; zero if the share has been usual since.
+	// Reason and Import identify the cause. Import is the ledger index at which the offending
+	// import of listings starts. Share is the share at the time the cause was found. It is reset to
+	// zero if the share drops below Limit for a while.
 	Reason string  `json:"reason,omitempty"`
 	Import uint64  `json:"import,omitempty"`
 	Share  float64 `json:"share,omitempty"`
 }
 
 func (period *unusualPeriod) isOver(now int64) bool {
-	return now-period.To > calmTime || period.isUsual()
+	return now-period.To > cooldownSeconds || period.isNewNormal()
 }
 
-// isUsual reports whether the period has lasted for so long that people have got used to it.
-func (period *unusualPeriod) isUsual() bool { return period.To-period.From >= daySeconds }
+// isNewNormal reports whether the period has lasted so long that its share now counts as usual.
+func (period *unusualPeriod) isNewNormal() bool { return period.To-period.From >= daySeconds }
 
-// week has the hours and unusual periods of an institution in the last week, the oldest first.
+// week holds an institution's hourly counts and unusual periods of the last week, oldest first.
 type week struct {
 	hours   []hour
 	periods []unusualPeriod
@@ -145,79 +143,79 @@ func (w *week) newestPeriod() *unusualPeriod {
 	return &w.periods[len(w.periods)-1]
 }
 
-// usualCounts adds up the payments in hours that ended before a time and belong to no unusual period. It also returns
-// the highest share of stopped payments in one of these hours, or zero if there were too few payments.
-func (w *week) usualCounts(before int64) (all counts, highest float64) {
+// usualCounts sums the hours that ended by the time before, skipping hours in unusual periods.
+// maxShare is the highest share among the summed hours, or zero if they had too few payments.
+func (w *week) usualCounts(before int64) (total counts, maxShare float64) {
 	var group counts
 	for _, h := range slices.Backward(w.hours) {
-		if h.at+hourSeconds > before || slices.ContainsFunc(w.periods, func(period unusualPeriod) bool {
-			return !period.isUsual() && period.From < h.at+hourSeconds && h.at <= period.To
+		if h.start+hourSeconds > before || slices.ContainsFunc(w.periods, func(period unusualPeriod) bool {
+			return !period.isNewNormal() && period.From < h.start+hourSeconds && h.start <= period.To
 		}) {
 			continue
 		}
-		all.add(h.counts)
+		total.add(h.counts)
 		if group.add(h.counts); group.Payments >= minPayments {
-			highest, group = max(highest, group.share()), counts{}
+			maxShare, group = max(maxShare, group.share()), counts{}
 		}
 	}
-	return all, highest
+	return total, maxShare
 }
 
-// rise says since when an unusual share of payments is stopped, and how many payments there were since
-// then.
+// rise describes a jump in the share of stopped payments. The embedded counts cover the time since
+// startedAt.
 type rise struct {
 	startedAt int64
 	counts
-	earlier    counts  // usual payments before the rise
-	usualShare float64 // the highest share of an hour before the rise
+	baseline   counts  // usual payments before the rise
+	usualShare float64 // highest hourly share before the rise
 	limit      float64 // the lowest unusual share
 }
 
-// findRise looks for a time in the last hour since which the share is unusual. If there are several
-// such times, it returns the time with the clearest difference between the payments before and
-// after.
-func (w *week) findRise(last lastHour, now int64) (found rise, isFound bool) {
+// findRise looks for a point in the last hour after which the share is unusual. If there are
+// several, it picks the point where the shares before and after differ most clearly.
+func (w *week) findRise(buckets lastHour, now int64) (best rise, ok bool) {
 	from := now - hourSeconds + 1
-	before, highest := w.usualCounts(from)
+	baseline, maxShare := w.usualCounts(from)
 	if period := w.newestPeriod(); period != nil {
 		from = max(from, period.To+1)
-		if before.Payments < minPayments {
-			before, highest = period.CountsBefore, period.UsualShare
+		if baseline.Payments < minPayments {
+			baseline, maxShare = period.CountsBefore, period.UsualShare
 		}
 	}
-	isFirstDay := len(w.hours) == 0 || now-w.hours[0].at < daySeconds
-	all, recent, maxDistance := last.sumSince(from), counts{}, 0.0
-	for _, p := range last {
+	isFirstDay := len(w.hours) == 0 || now-w.hours[0].start < daySeconds
+	total, skipped, maxDistance := buckets.sumSince(from), counts{}, 0.0
+	for _, p := range buckets {
 		if p.At < from {
 			continue
 		}
-		usual, after := highest, all.subtract(recent)
-		if recent.Payments >= minPayments {
-			usual = max(usual, recent.share())
+		usualShare, after := maxShare, total.subtract(skipped)
+		if skipped.Payments >= minPayments {
+			usualShare = max(usualShare, skipped.share())
 		}
-		limit := limitOf(usual, isFirstDay)
-		if before.Payments >= minPayments && after.Stopped >= minPayees && after.share() >= limit {
-			if distance := measureSeparation(before, after); distance > maxDistance {
-				found, isFound, maxDistance = rise{p.At, after, before, usual, limit}, true, distance
+		limit := unusualThreshold(usualShare, isFirstDay)
+		if baseline.Payments >= minPayments && after.Stopped >= minPayees && after.share() >= limit {
+			if distance := measureSeparation(baseline, after); distance > maxDistance {
+				best, ok, maxDistance = rise{p.At, after, baseline, usualShare, limit}, true, distance
 			}
 		}
-		recent.add(p.counts)
-		before.add(p.counts)
+		skipped.add(p.counts)
+		baseline.add(p.counts)
 	}
-	return found, isFound
+	return best, ok
 }
 
-// measureSeparation returns how clearly the shares of two groups differ, as the sum of squares between them. It is highest at
-// the time at which the share has changed.
+// measureSeparation returns the between-group sum of squares of a and b. It peaks when the groups
+// are split at the moment the share changed.
 func measureSeparation(a, b counts) float64 {
 	n, m, difference := float64(a.Payments), float64(b.Payments), b.share()-a.share()
 	return n * m / (n + m) * difference * difference
 }
 
-// limitOf returns the lowest unusual share. Three times 40% would be more than all payments. So for a high usual share,
-// the limit is reached if half of the payments that usually pass are stopped.
-func limitOf(usual float64, isFirstDay bool) float64 {
-	limit := max(minShare, min(minFactor*usual, (1+usual)/2))
+// unusualThreshold returns the lowest share that counts as unusual. This is normally minFactor
+// times the usual share, but that could exceed 100%. So the threshold is capped at the point where
+// half of the payments that usually pass are stopped.
+func unusualThreshold(usualShare float64, isFirstDay bool) float64 {
+	limit := max(minShare, min(minFactor*usualShare, (1+usualShare)/2))
 	if isFirstDay {
 		limit = max(limit, minFirstDayShare)
 	}

@@ -28,21 +28,20 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testNetwork has a ledger and a node of each institution. Its clock changes only when a test changes it.
+// testNetwork is a ledger with one node per institution and a fake clock.
 type testNetwork struct {
 	*testing.T
 	*ledgertest.Ledger
 	nodes    []*testNode
-	messages []string // messages between nodes
+	messages []string
 }
 
-// testNode is the node of an institution.
 type testNode struct {
 	*Keeper
 	network *testNetwork
 	env     *env.Env
 	author  ledgertest.Author
-	box     *inbox.Box
+	inbox   *inbox.Box
 	store   *shared.Store
 }
 
@@ -84,14 +83,14 @@ func (network *testNetwork) addNode(name string, author ledgertest.Author) *test
 	return node
 }
 
-// start opens the files as a restarted process does.
+// start opens the node's files, as after a restart.
 func (node *testNode) start() {
 	node.store = shared.New(node.env)
 	var err error
-	if node.box, err = inbox.Open(node.env.Config.Data+"/inbox", node.env.Now); err != nil {
+	if node.inbox, err = inbox.Open(node.env.Config.Data+"/inbox", node.env.Now); err != nil {
 		node.network.Fatal(err)
 	}
-	if node.Keeper, err = New(node.env, node.store, node.network.Store, func() uint64 { return node.network.Store.Head().Size }, node.box, func() risk.ID { return node.author.ID }); err != nil {
+	if node.Keeper, err = New(node.env, node.store, node.network.Store, func() uint64 { return node.network.Store.Head().Size }, node.inbox, func() risk.ID { return node.author.ID }); err != nil {
 		node.network.Fatal(err)
 	}
 }
@@ -100,14 +99,14 @@ func (node *testNode) stop() {
 	if err := node.store.Close(); err != nil {
 		node.network.Error(err)
 	}
-	if err := node.box.Close(); err != nil {
+	if err := node.inbox.Close(); err != nil {
 		node.network.Error(err)
 	}
 }
 
 type callerKey struct{}
 
-// testConn is a connection between two nodes. The network records all messages.
+// testConn is an in-memory connection between two nodes that records all messages.
 type testConn struct {
 	network  *testNetwork
 	from, to string
@@ -118,18 +117,19 @@ func (c *testConn) Invoke(ctx context.Context, method string, args, reply any, _
 		if node.env.Institution() != c.to || node.Keeper == nil {
 			continue
 		}
-		out, err := node.ExchangeHints(context.WithValue(ctx, callerKey{}, identity.Identity{Institution: c.from, Role: identity.RoleNode}), args.(*apiv1.ExchangeHintsRequest))
+		resp, err := node.ExchangeHints(context.WithValue(ctx, callerKey{}, identity.Identity{Institution: c.from, Role: identity.RoleNode}), args.(*apiv1.ExchangeHintsRequest))
 		c.network.recordMessage(c.from, c.to, args.(proto.Message))
-		c.network.recordMessage(c.to, c.from, out)
+		c.network.recordMessage(c.to, c.from, resp)
 		if err == nil {
-			proto.Merge(reply.(proto.Message), out)
+			proto.Merge(reply.(proto.Message), resp)
 		}
 		return err
 	}
 	return status.Error(codes.Unavailable, "is down")
 }
 
-// recordMessage records the content of a message, with names instead of reporter ids.
+// recordMessage records a message as text, replacing reporter IDs with institution names. It skips
+// empty and duplicate messages.
 func (network *testNetwork) recordMessage(from, to string, message proto.Message) {
 	text := strings.Join(strings.Fields(protojson.Format(message)), "")
 	for _, node := range network.nodes {
@@ -144,14 +144,14 @@ func (c *testConn) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.
 	return nil, status.Error(codes.Unimplemented, "no stream is needed")
 }
 
-// answerPayments makes a node answer payments. Each stopped payment has another payee. One reason after the
-// other is used for them.
+// answerPayments simulates passed and stopped payments. Each stopped payment has a different payee.
+// The reasons are assigned round-robin.
 func (node *testNode) answerPayments(passed, stopped int, reasons ...risk.Reason) {
 	node.network.Helper()
-	node.answerPaymentsOf(node.env.Institution(), passed, stopped, reasons...)
+	node.answerPaymentsFor(node.env.Institution(), passed, stopped, reasons...)
 }
 
-func (node *testNode) answerPaymentsOf(institution string, passed, stopped int, reasons ...risk.Reason) {
+func (node *testNode) answerPaymentsFor(institution string, passed, stopped int, reasons ...risk.Reason) {
 	node.network.Helper()
 	node.Count(institution, &[risk.Deny + 1]uint32{risk.Allow: uint32(passed), risk.Deny: uint32(stopped)}, &[risk.Deny + 1]uint32{})
 	for i := range stopped {
@@ -169,7 +169,7 @@ func (node *testNode) answerPaymentsOf(institution string, passed, stopped int, 
 	}
 }
 
-// answerHours moves the clock on by some hours, in which the same share of payments is stopped.
+// answerHours simulates n identical hours and advances the clock.
 func (node *testNode) answerHours(n, passed, stopped int) {
 	node.network.Helper()
 	for range n {
@@ -178,7 +178,8 @@ func (node *testNode) answerHours(n, passed, stopped int) {
 	}
 }
 
-// importPhones makes an import of this many phones, with a hundred in each command.
+// importPhones blacklists the given number of phones, 100 per command, and returns the first
+// listing's ID.
 func (network *testNetwork) importPhones(node *testNode, listings int) (first risk.ListingID) {
 	network.Helper()
 	for i := 0; i < listings; i += 100 {
@@ -195,12 +196,12 @@ func (network *testNetwork) importPhones(node *testNode, listings int) (first ri
 	return first
 }
 
-// closeEntries closes all entries as the inbox does when the import is undone.
+// closeEntries closes all inbox entries, as undoing the import would.
 func (node *testNode) closeEntries() {
 	node.network.Helper()
-	list, _ := node.box.After(0, 100, nil)
+	list, _ := node.inbox.After(0, 100, nil)
 	for _, entry := range list {
-		if err := node.box.Put(entry.Id, func(e *apiv1.InboxEntry) bool {
+		if err := node.inbox.Put(entry.Id, func(e *apiv1.InboxEntry) bool {
 			e.State, e.Reason = inbox.Done, inbox.ReasonUndone
 			return false
 		}); err != nil {
@@ -209,10 +210,11 @@ func (node *testNode) closeEntries() {
 	}
 }
 
-// wantStoppedEntry compares the state, the time and the import of the entry about stopped payments.
+// wantStoppedEntry checks the start time, state and import of the inbox entry about stopped
+// payments.
 func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	node.network.Helper()
-	e := node.box.Get(stoppedEntry)
+	e := node.inbox.Get(stoppedEntryID)
 	if e == nil {
 		node.network.Fatal("there is no entry")
 	}
@@ -228,10 +230,9 @@ func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	}
 }
 
-// wantEntries compares the entries of an inbox with the expected ones.
 func (node *testNode) wantEntries(want ...string) {
 	node.network.Helper()
-	list, _ := node.box.After(0, 100, nil)
+	list, _ := node.inbox.After(0, 100, nil)
 	var got []string
 	for _, e := range list {
 		text := fmt.Sprintf("%s %s: %d -> %d since %s, %s %d", e.What, e.State, e.UsualShare, e.Share, time.UnixMilli(e.SinceMs).UTC().Format("15:04"), e.Reason, e.Tenths)

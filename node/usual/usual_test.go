@@ -14,11 +14,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// One import stops most payments of another member. That member, the hub and the reporter get one entry
-// each, and no message between them has the number of payments. An expected entry is written as KIND STATE:
-// USUAL-SHARE -> SHARE since TIME, CAUSE TENTHS, and then the import with its leaves. Shares of stopped
-// payments are in hundredths of a percent. TENTHS says how many tenths of the stopped payments have this
-// cause.
+// The acquirer imports a blacklist that stops most of the wallet's payments. The wallet, the
+// acquirer and the hub each get one inbox entry, and no message between them reveals payment
+// counts.
+//
+// Expected entries have this format:
+//
+//	KIND STATE: USUAL-SHARE -> SHARE since TIME, CAUSE TENTHS, IMPORT in [LEDGER RANGE)
+//
+// Shares of stopped payments are in basis points. TENTHS is the fraction of stopped payments
+// explained by CAUSE.
 func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
@@ -26,7 +31,7 @@ func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	network.messages = nil
 	oldListing := network.importPhones(acquirer, 100)
 	network.At = network.At.Add(2 * time.Hour)
-	imported := network.At.UnixMilli()
+	importedAt := network.At.UnixMilli()
 	wrongListing := network.importPhones(acquirer, 300)
 	for range 3 {
 		wallet.answerPayments(6, 94, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: wrongListing}, risk.Reason{Listing: oldListing})
@@ -38,20 +43,20 @@ func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	hub.wantEntries("listings_doubted new, 300 listings of acquirer in [4, 7)")
 	acquirer.wantEntries("listings_doubted new, 300 listings in [4, 7)")
 	if !wallet.IsRisen() || hub.IsRisen() || acquirer.IsRisen() {
-		t.Error("the metric is wrong")
+		t.Error("want IsRisen to be true only for the wallet")
 	}
-	hint := fmt.Sprintf(`[{"reporter":"acquirer","sinceMs":"%d"}]`, imported)
+	hint := fmt.Sprintf(`[{"reporter":"acquirer","sinceMs":"%d"}]`, importedAt)
 	if want := []string{
 		`wallet to hub: {"noticed":` + hint + `,"reporter":"wallet"}`,
 		`acquirer to hub: {"reporter":"acquirer"}`,
 		`hub to acquirer: {"aboutYou":` + hint + `}`,
 		`wallet to hub: {"reporter":"wallet"}`,
 	}; !slices.Equal(network.messages, want) {
-		t.Errorf("nodes have sent\n\t%s\nwant\n\t%s", strings.Join(network.messages, "\n\t"), strings.Join(want, "\n\t"))
+		t.Errorf("got messages\n\t%s\nwant\n\t%s", strings.Join(network.messages, "\n\t"), strings.Join(want, "\n\t"))
 	}
 }
 
-// A node that has just begun notices a wrong list, too, if it has answered some payments before.
+// A new node needs only a few earlier payments to detect a bad import.
 func TestNewNodeReportsWrongListWithinSeconds(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	oldListing := network.importPhones(acquirer, 100)
@@ -72,8 +77,9 @@ func TestNewNodeReportsWrongListWithinSeconds(t *testing.T) {
 	acquirer.wantEntries("listings_doubted new, 300 listings in [4, 7)")
 }
 
-// A wrong list that comes during an attack is named as soon as it stops more payments than the attack.
-func TestWrongListDuringAttackIsNamed(t *testing.T) {
+// A bad import during an attack becomes the reported cause once it stops more payments than the
+// attack does.
+func TestWrongListDuringAttackIsIdentified(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)
 	since := network.At.UTC().Format("15:04")
@@ -87,32 +93,31 @@ func TestWrongListDuringAttackIsNamed(t *testing.T) {
 	hub.wantEntries("listings_doubted new, 300 listings of acquirer in [3, 6)")
 }
 
-// While an attack lasts, its payees get listed. This is right, so there must be no hints about these
-// listings. A hint tells the hub that new listings stop unusually many payments.
+// During an attack, the attackers' payees get listed. These listings are correct, so they must not
+// be reported to the hub as suspect.
 func TestListingsOfAttackersAreNotDoubted(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)
-	attack := "payments_stopped new: 100 -> 3000 since " + network.At.UTC().Format("15:04") + ", nothing 10"
+	attackEntry := "payments_stopped new: 100 -> 3000 since " + network.At.UTC().Format("15:04") + ", nothing 10"
 	wallet.answerPayments(700, 300, risk.Reason{Rule: "velocity"})
-	wallet.wantEntries(attack)
+	wallet.wantEntries(attackEntry)
 	rightListing := network.importPhones(acquirer, 300)
 	for range 30 {
 		network.At = network.At.Add(5 * time.Second)
 		wallet.answerPayments(700, 300, risk.Reason{Listing: rightListing})
 	}
 	network.exchangeAllHints()
-	wallet.wantEntries(attack)
+	wallet.wantEntries(attackEntry)
 	hub.wantEntries()
 }
 
-// A second wrong list is noticed like the first list, although the hour has many stopped payments
-// because of the first list, which was undone. This must be true on the first day of a node, at
-// once or some minutes later, and for any reporter.
+// After a bad import is undone, the last hour still contains its stopped payments. A second bad
+// import must be detected anyway, even on a node's first day.
 func TestSecondWrongListIsReported(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		pause           time.Duration
-		isOtherReporter bool // of the second list
+		isOtherReporter bool // of the second import
 		hasPayments     bool // during the pause
 	}{
 		{"at once", 10 * time.Second, false, false},
@@ -160,10 +165,10 @@ func TestSecondWrongListIsReported(t *testing.T) {
 	}
 }
 
-// Two wrong imports list the same payees. The entry names the newer import first, and the older
-// import after the newer import was undone. Stopped payments of the undone import do not open its
-// entry again.
-func TestNewerOfTwoWrongListsIsNamedFirst(t *testing.T) {
+// Two bad imports list the same payees. The entry first reports the newer import, and switches to
+// the older import once the newer is undone. Payments stopped by the undone import do not reopen
+// the entry.
+func TestNewerOfTwoWrongListsIsReportedFirst(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
 	older := network.importPhones(hub, 100)
@@ -186,12 +191,12 @@ func TestNewerOfTwoWrongListsIsNamedFirst(t *testing.T) {
 	wallet.wantStoppedEntry(since, "new, 100 listings of hub in [3, 4)")
 }
 
-func TestUsualHoursMakeNoEntry(t *testing.T) {
+func TestUsualHoursCreateNoEntry(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		prepare func(network *testNetwork, node *testNode)
 	}{
-		{"a node that has just begun", func(_ *testNetwork, node *testNode) { node.answerPayments(0, 90) }},
+		{"a new node", func(_ *testNetwork, node *testNode) { node.answerPayments(0, 90) }},
 		{"the first day, at night", func(_ *testNetwork, node *testNode) { node.answerHours(10, 990, 10); node.answerHours(10, 60, 40) }},
 		{"a quiet night", func(_ *testNetwork, node *testNode) { node.answerHours(24*7, 990, 10); node.answerPayments(2, 19) }},
 		{"a little less than three times the usual share", func(_ *testNetwork, node *testNode) { node.answerHours(24*7, 990, 10); node.answerPayments(971, 29) }},
@@ -217,8 +222,8 @@ func TestUsualHoursMakeNoEntry(t *testing.T) {
 	}
 }
 
-// An unusual period does not hide the next period. It is over soon after its cause has ended, or
-// when it has lasted for a day.
+// An unusual period must not mask the next. A period ends soon after its cause disappears, or after
+// a day.
 func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)
@@ -234,14 +239,14 @@ func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	wallet.start()
 	wallet.answerPayments(990, 10)
 	if !wallet.IsRisen() {
-		t.Error("the unusual period is over at once")
+		t.Error("the unusual period ended too early")
 	}
 	network.At = network.At.Add(3 * time.Minute)
 	wallet.answerPayments(990, 10)
 	if wallet.IsRisen() {
 		t.Error("the unusual period is not over after five usual minutes")
 	}
-	if _, err := wallet.box.Handle(stoppedEntry, "done", "Li", ""); err != nil {
+	if _, err := wallet.inbox.Handle(stoppedEntryID, "done", "Li", ""); err != nil {
 		t.Fatal(err)
 	}
 	network.At = network.At.Add(time.Hour)
@@ -259,8 +264,7 @@ func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	}
 }
 
-// The entry names the reason of most stopped payments.
-func TestEntryNamesCause(t *testing.T) {
+func TestEntryReportsCause(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		prepare    func(network *testNetwork, wallet *testNode) risk.Reason
@@ -282,12 +286,12 @@ func TestEntryNamesCause(t *testing.T) {
 			wallet.answerHours(30, 990, 10)
 			reason := c.prepare(network, wallet)
 			wallet.answerPayments(10, 90, reason)
-			list, _ := wallet.box.After(0, 10, nil)
+			list, _ := wallet.inbox.After(0, 10, nil)
 			if len(list) != 1 {
-				t.Fatalf("%d entries", len(list))
+				t.Fatalf("got %d entries, want 1", len(list))
 			}
 			if e := list[0]; !strings.HasPrefix(c.want, e.Reason+" 10") || e.Tenths != 10 || e.Reporter != "" || (e.UndoTo > 0) != (e.Reason == causeListings) {
-				t.Errorf("%v, want %s", e, c.want)
+				t.Errorf("got %v, want %s", e, c.want)
 			}
 			network.exchangeAllHints()
 			if len(network.messages) > 3 || strings.Contains(fmt.Sprint(network.messages), "noticed") {
@@ -297,20 +301,20 @@ func TestEntryNamesCause(t *testing.T) {
 	}
 }
 
-// A node that serves another institution, its guest, counts the guest's payments separately. It
-// makes no entry about them, but the hub gets a hint.
+// A node counts a hosted institution's payments separately. A rise in them creates no local inbox
+// entry, but is still reported to the hub.
 func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.stop()
 	wallet.env.Config.Serves = []string{"guest"}
 	wallet.start()
 	for range 30 {
-		wallet.answerPaymentsOf("guest", 995, 5)
+		wallet.answerPaymentsFor("guest", 995, 5)
 		wallet.answerHours(1, 990, 10)
 	}
-	wallet.answerPaymentsOf("stranger", 0, 90)
+	wallet.answerPaymentsFor("stranger", 0, 90)
 	wrongListing := network.importPhones(acquirer, 100)
-	wallet.answerPaymentsOf("guest", 10, 90, risk.Reason{Listing: wrongListing})
+	wallet.answerPaymentsFor("guest", 10, 90, risk.Reason{Listing: wrongListing})
 	network.exchangeAllHints()
 	wallet.wantEntries()
 	hub.wantEntries("listings_doubted new, 100 listings of acquirer in [3, 4)")
@@ -319,8 +323,9 @@ func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 	}
 }
 
-// The command in an entry undoes the whole import, and no other import of the same reporter.
-func TestEntryNamesWholeImport(t *testing.T) {
+// The ledger range in an entry is used to undo the import. It must cover the whole import and none
+// of the reporter's other imports.
+func TestEntryCoversWholeImport(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
 	rightListing := network.importPhones(acquirer, 30)
 	network.At = network.At.Add(5 * time.Second)
@@ -330,19 +335,19 @@ func TestEntryNamesWholeImport(t *testing.T) {
 		t.Fatal(err)
 	}
 	hub.wantEntries("listings_doubted new, 200 listings of acquirer in [4, 6)")
-	if _, err := hub.box.Handle(doubtedEntry+"-"+acquirer.author.ID.String(), "taken", "Li", ""); err != nil {
+	if _, err := hub.inbox.Handle(doubtedEntryID+"-"+acquirer.author.ID.String(), "taken", "Li", ""); err != nil {
 		t.Fatal(err)
 	}
-	network.importPhones(acquirer, 100) // the import goes on
+	network.importPhones(acquirer, 100) // the import continues
 	network.At = network.At.Add(20 * time.Second)
-	network.Change(acquirer.author, risk.ItemLift, risk.LiftWithdrawn, rightListing) // the new list lacks this listing
+	network.Change(acquirer.author, risk.ItemLift, risk.LiftWithdrawn, rightListing) // the import also removes an old listing
 	network.exchangeAllHints()
 	hub.wantEntries("listings_doubted taken, 300 listings of acquirer in [4, 8)")
 	acquirer.wantEntries("listings_doubted new, 300 listings in [4, 8)")
 }
 
-// If a colleague lifts some listings of a wrong import, the entry still names only the import. With
-// a wider range, the entry would not close when the import is undone.
+// Removing (lifting) some listings of a bad import by hand must not widen the entry's ledger range.
+// Otherwise the entry would stay open after the import is undone.
 func TestLaterLiftsAreNotPartOfImport(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
 	earlierListing := network.importPhones(acquirer, 2)
@@ -363,8 +368,8 @@ func TestLaterLiftsAreNotPartOfImport(t *testing.T) {
 	acquirer.wantEntries("listings_doubted new, 200 listings in [4, 6)")
 }
 
-// A member can make hints up. The hub accepts only a few hints a day, and only about existing
-// listings, and makes one entry.
+// A member could fabricate hints, so the hub rate limits them and rejects hints about nonexistent
+// listings. Duplicate hints create only one entry.
 func TestHubLimitsHintsPerDay(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
 	importedAt := network.At.UnixMilli()
@@ -392,12 +397,12 @@ func TestHubLimitsHintsPerDay(t *testing.T) {
 		}
 	}
 	if _, err := acquirer.ExchangeHints(t.Context(), &apiv1.ExchangeHintsRequest{}); status.Code(err) != codes.FailedPrecondition {
-		t.Errorf("a member accepts hints: %v", err)
+		t.Errorf("ExchangeHints on a member: got %v, want FailedPrecondition", err)
 	}
 }
 
-// If two institutions claim the same reporter id, neither gets the hints about its listings. So
-// nobody can read another institution's hints with a false claim.
+// If two institutions claim the same reporter ID, neither receives its hints. This keeps an
+// impostor from reading another institution's hints.
 func TestInstitutionsClaimingSameReportingIDGetNoHints(t *testing.T) {
 	network, hub, _, acquirer := newTestNetwork(t)
 	importedAt := network.At.UnixMilli()
@@ -411,7 +416,7 @@ func TestInstitutionsClaimingSameReportingIDGetNoHints(t *testing.T) {
 		want int
 	}{{"acquirer", 1}, {"wallet", 0}, {"acquirer", 0}} {
 		if out, err := hub.receiveHints(c.from, req); err != nil || len(out.AboutYou) != c.want {
-			t.Errorf("%s gets %v (%v), want %d", c.from, out, err, c.want)
+			t.Errorf("%s: got %v (%v), want %d hints", c.from, out, err, c.want)
 		}
 	}
 }

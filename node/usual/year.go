@@ -18,30 +18,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Each hour of the last week is a separate record, because its counts change every few seconds. For a year,
-// a node keeps its hours in one record for each day and institution, and brings them up to date once an
-// hour. A year of an institution takes about 370 kB for each of its nodes.
+// The counts of the last week are stored as one record per hour, because they change every few
+// seconds. Once an hour, each node copies its counts into long-term records, one per day and
+// institution. A year of these takes about 370 kB per node and institution.
 
-// yearSeconds is a day longer than a year, so that today can be compared with the same day of the last
-// year.
+// yearSeconds is the retention of day records. The extra day allows comparing today with the same
+// day last year.
 const yearSeconds = 366 * daySeconds
 
-// yearKind is the kind of the records that have the counts of a day. Their ids are
-// INSTITUTION/NODE/DAY, and DAY is the first second of the day.
+// yearKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the start of
+// the day in Unix seconds.
 var yearKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, RemovedRetention: 366 * 24 * time.Hour}
 
-// dayHours are the payments of a day.
 type dayHours [24]answerCounts
 
-// mergeHigher replaces each number by the other's number if that is higher. The numbers of an hour
-// only rise, so higher numbers are newer.
+// mergeHigher sets each count in a to the maximum of a and other. Counts only grow within an hour,
+// so the higher count is the newer.
 func (a *answerCounts) mergeHigher(other *answerCounts) {
 	for advice, n := range other {
 		a[advice] = max(a[advice], n)
 	}
 }
 
-// updateYear brings the days of this node up to date, from its hours of the last week.
+// updateYear copies this node's hour records into its day records. It runs at most once an hour.
 func (k *Keeper) updateYear(now int64) error {
 	if k.yearUpdatedAt == now-now%hourSeconds {
 		return nil
@@ -80,7 +79,7 @@ func (k *Keeper) updateYear(now int64) error {
 	return nil
 }
 
-// parseHour reads the id of an hour's record.
+// parseHour parses the ID of an hour record.
 func parseHour(id string) (institution, node string, hourStart int64, ok bool) {
 	remainder, ok := strings.CutPrefix(id, hourPrefix)
 	remainder, hourStart, hasTime := cutTime(remainder)
@@ -88,7 +87,7 @@ func parseHour(id string) (institution, node string, hourStart int64, ok bool) {
 	return institution, node, hourStart, ok && hasTime && hasNode
 }
 
-// cutTime cuts off the time at the end of an id.
+// cutTime splits the trailing timestamp off a record ID.
 func cutTime(id string) (before string, hourStart int64, ok bool) {
 	i := strings.LastIndexByte(id, '/')
 	if i < 0 {
@@ -98,13 +97,12 @@ func cutTime(id string) (before string, hourStart int64, ok bool) {
 	return id[:i], hourStart, err == nil
 }
 
-// nodeHour is an hour of one node.
 type nodeHour struct {
 	node      string
 	hourStart int64
 }
 
-// unsavedCounts returns the payments that this node has answered since it last saved its counts.
+// unsavedCounts returns the counts that this node has not saved yet.
 func (k *Keeper) unsavedCounts(institution string) *answerCounts {
 	sum := k.unsaved[institution]
 	if c := k.counters[institution]; c != nil {
@@ -115,12 +113,13 @@ func (k *Keeper) unsavedCounts(institution string) *answerCounts {
 	return &sum
 }
 
-// readHours returns the payments of an institution at all of its nodes, by the first second of the hour.
+// readHours returns an institution's counts summed over all its nodes, keyed by the start of the
+// hour.
 func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) {
 	k.countsLock.Lock()
 	defer k.countsLock.Unlock()
 	byNodeHour := map[nodeHour]*answerCounts{}
-	addHigher := func(node string, hourStart int64, a *answerCounts) {
+	mergeHour := func(node string, hourStart int64, a *answerCounts) {
 		if *a == (answerCounts{}) {
 			return
 		}
@@ -141,7 +140,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 			return nil, err
 		}
 		for i := range record {
-			addHigher(node, day+int64(i)*hourSeconds, &record[i])
+			mergeHour(node, day+int64(i)*hourSeconds, &record[i])
 		}
 	}
 	for r := range k.records.All() {
@@ -150,7 +149,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 			if err := decode(&r, hourCounts); err != nil {
 				return nil, err
 			}
-			addHigher(node, hourStart, hourCounts)
+			mergeHour(node, hourStart, hourCounts)
 		}
 	}
 	sums := map[int64]*answerCounts{}
@@ -173,7 +172,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 	return sums, nil
 }
 
-// CountPayments answers people and programs about the payments of their own institution.
+// CountPayments returns the hourly payment counts of the caller's institution.
 func (k *Keeper) CountPayments(ctx context.Context, req *apiv1.CountPaymentsRequest) (*apiv1.CountPaymentsResponse, error) {
 	err := wire.KnownFieldsOnly(req)
 	if err == nil && req.ToMs != 0 && req.ToMs <= req.FromMs {
@@ -186,16 +185,16 @@ func (k *Keeper) CountPayments(ctx context.Context, req *apiv1.CountPaymentsRequ
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	out := &apiv1.CountPaymentsResponse{}
+	resp := &apiv1.CountPaymentsResponse{}
 	for _, hourStart := range slices.Sorted(maps.Keys(sums)) {
 		hourCounts, ms := sums[hourStart], 1000*hourStart
-		if out.SinceMs == 0 {
-			out.SinceMs = ms
+		if resp.SinceMs == 0 {
+			resp.SinceMs = ms
 		}
 		if ms >= req.FromMs && (req.ToMs == 0 || ms < req.ToMs) {
-			out.Hours = append(out.Hours, &apiv1.PaymentHour{AtMs: ms, Allow: hourCounts.countOf(risk.Allow), Observe: hourCounts.countOf(risk.Observe), StepUp: hourCounts.countOf(risk.StepUp), Limit: hourCounts.countOf(risk.Limit),
-				DelaySettlement: hourCounts.countOf(risk.DelaySettlement), HoldFunds: hourCounts.countOf(risk.HoldFunds), Deny: hourCounts.countOf(risk.Deny)})
+			resp.Hours = append(resp.Hours, &apiv1.PaymentHour{AtMs: ms, Allow: hourCounts.withAdvice(risk.Allow), Observe: hourCounts.withAdvice(risk.Observe), StepUp: hourCounts.withAdvice(risk.StepUp), Limit: hourCounts.withAdvice(risk.Limit),
+				DelaySettlement: hourCounts.withAdvice(risk.DelaySettlement), HoldFunds: hourCounts.withAdvice(risk.HoldFunds), Deny: hourCounts.withAdvice(risk.Deny)})
 		}
 	}
-	return out, nil
+	return resp, nil
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// saveYear updates the counters of the year, as a node does once an hour.
+// saveYear copies the hourly counts into the long-term day records.
 func (node *testNode) saveYear() {
 	node.network.Helper()
 	if err := node.updateYear(node.network.At.Unix()); err != nil {
@@ -25,15 +25,15 @@ func (node *testNode) saveYear() {
 	}
 }
 
-// wantHours compares the hours that people of an institution read, as ADVICE NUMBER, with the expected ones.
+// wantHours calls CountPayments as the given institution and checks the result.
 func (node *testNode) wantHours(institution string, from time.Time, want ...string) {
 	node.network.Helper()
-	out, err := node.CountPayments(context.WithValue(node.network.Context(), callerKey{}, identity.Identity{Institution: institution, Role: identity.RoleMember}), &apiv1.CountPaymentsRequest{FromMs: from.UnixMilli()})
+	resp, err := node.CountPayments(context.WithValue(node.network.Context(), callerKey{}, identity.Identity{Institution: institution, Role: identity.RoleMember}), &apiv1.CountPaymentsRequest{FromMs: from.UnixMilli()})
 	if err != nil {
 		node.network.Fatal(err)
 	}
 	var got []string
-	for _, h := range out.Hours {
+	for _, h := range resp.Hours {
 		got = append(got, fmt.Sprintf("%s allow %d deny %d", time.UnixMilli(h.AtMs).UTC().Format("01-02 15"), h.Allow, h.Deny))
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -41,8 +41,7 @@ func (node *testNode) wantHours(institution string, from time.Time, want ...stri
 	}
 }
 
-// Hours are kept for a year, also after a restart of the node, and only the institution itself can
-// read them.
+// Hourly counts are kept for a year, survive restarts, and are visible only to their institution.
 func TestPaymentsAreCountedForAYear(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	hour := func(allow, deny int) string {
@@ -52,7 +51,7 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	first := hour(9, 1)
 	wallet.answerPayments(9, 1)
 	wallet.saveYear()
-	wallet.answerPayments(8, 2) // the record of the day has not changed yet
+	wallet.answerPayments(8, 2) // not yet in the day record
 	first = strings.ReplaceAll(first, "allow 9 deny 1", "allow 17 deny 3")
 	wallet.wantHours("wallet", start.Add(-time.Hour), first)
 	wallet.wantHours("acquirer", start.Add(-time.Hour))
@@ -65,7 +64,7 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	second := hour(5, 0)
 	wallet.answerPayments(5, 0)
 	wallet.saveYear()
-	network.At = network.At.Add(20 * 24 * time.Hour) // the hours of the week have gone
+	network.At = network.At.Add(20 * 24 * time.Hour) // the hour records have expired
 	wallet.stop()
 	wallet.start()
 	third := hour(7, 0)
@@ -78,8 +77,9 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	wallet.wantHours("wallet", start.Add(-time.Hour), third)
 }
 
-// An answer that is stricter only because a field could not be read is a payment, too. In shadow, these numbers show
-// that a system fills in a field wrongly. They do not count as more stopped payments than usual.
+// An answer is uncertain if it is strict only because, for example, a field was unreadable. Such
+// answers are reported, since they reveal integration bugs. They must not raise the share of
+// stopped payments.
 func TestUncertainAnswersAreCounted(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24, 1_000, 1)
@@ -94,11 +94,10 @@ func TestUncertainAnswersAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := histories["wallet"].hours[len(histories["wallet"].hours)-1]; last.counts != (counts{Payments: 100}) {
-		t.Errorf("%+v are compared with usual hours, want 100 payments", last.counts)
+		t.Errorf("got history counts %+v, want 100 payments and no stops", last.counts)
 	}
 }
 
-// A node that ends saves the payments of its last seconds.
 func TestLastPaymentsAreSaved(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.Count("wallet", &[risk.Deny + 1]uint32{risk.Allow: 7}, &[risk.Deny + 1]uint32{})
@@ -110,19 +109,18 @@ func TestLastPaymentsAreSaved(t *testing.T) {
 	wallet.wantHours("wallet", network.At.Add(-time.Hour), network.At.UTC().Format("01-02 15")+" allow 7 deny 0")
 }
 
-// A node adds its own counters to the counters of the institution's other nodes.
 func TestCountsOfAllNodesAreAdded(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerPayments(9, 1)
 	wallet.saveYear()
 	now := network.At.Unix()
-	other := risk.ID{7}.String()
+	otherNodeID := risk.ID{7}.String()
 	hour, day := answerCounts{risk.Allow: 100, risk.Deny: 5}, dayHours{}
-	day[now%daySeconds/hourSeconds] = answerCounts{risk.Allow: 90, risk.Deny: 5} // older than the hour
-	if err := wallet.records.Put(encodeRecord(hourPrefix+"wallet/"+other+"/"+strconv.FormatInt(now-now%hourSeconds, 10), hour, now, weekSeconds)); err != nil {
+	day[now%daySeconds/hourSeconds] = answerCounts{risk.Allow: 90, risk.Deny: 5} // stale compared with the hour record
+	if err := wallet.records.Put(encodeRecord(hourPrefix+"wallet/"+otherNodeID+"/"+strconv.FormatInt(now-now%hourSeconds, 10), hour, now, weekSeconds)); err != nil {
 		t.Fatal(err)
 	}
-	if err := wallet.year.Put(encodeRecord("wallet/"+other+"/"+strconv.FormatInt(now-now%daySeconds, 10), day, now, yearSeconds)); err != nil {
+	if err := wallet.year.Put(encodeRecord("wallet/"+otherNodeID+"/"+strconv.FormatInt(now-now%daySeconds, 10), day, now, yearSeconds)); err != nil {
 		t.Fatal(err)
 	}
 	wallet.wantHours("wallet", network.At.Add(-time.Hour), network.At.UTC().Format("01-02 15")+" allow 109 deny 6")
@@ -130,31 +128,30 @@ func TestCountsOfAllNodesAreAdded(t *testing.T) {
 
 func TestInvalidCountRequestIsRefused(t *testing.T) {
 	_, _, wallet, _ := newTestNetwork(t)
-	newer := &apiv1.CountPaymentsRequest{}
-	newer.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
+	unknownFieldReq := &apiv1.CountPaymentsRequest{}
+	unknownFieldReq.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
 	for want, req := range map[string]*apiv1.CountPaymentsRequest{
 		"to_ms: 1000 is not after from_ms, 2000": {FromMs: 2000, ToMs: 1000},
-		"fields that this node does not know":    newer,
+		"fields that this node does not know":    unknownFieldReq,
 	} {
 		if _, err := wallet.CountPayments(t.Context(), req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 	wallet.answerPayments(9, 1)
 	wallet.wantHours("wallet", time.UnixMilli(-1), wallet.network.At.UTC().Format("01-02 15")+" allow 9 deny 1")
 }
 
-// A node of a test network starts with made-up payments of the past. It adds its own payments to them.
-func TestPracticePaymentsAreAddedToCounts(t *testing.T) {
+func TestDemoPaymentsAreAddedToCounts(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.stop()
-	before := network.At.Add(-26 * time.Hour)
-	payments := []*apiv1.PaymentHour{{AtMs: before.Truncate(time.Hour).UnixMilli(), Allow: 40, Deny: 2}, {AtMs: network.At.Truncate(time.Hour).UnixMilli(), Allow: 30, Deny: 1}}
+	yesterday := network.At.Add(-26 * time.Hour)
+	payments := []*apiv1.PaymentHour{{AtMs: yesterday.Truncate(time.Hour).UnixMilli(), Allow: 40, Deny: 2}, {AtMs: network.At.Truncate(time.Hour).UnixMilli(), Allow: 30, Deny: 1}}
 	if err := AddDemoPayments(wallet.env, "wallet", payments); err != nil {
 		t.Fatal(err)
 	}
 	wallet.start()
 	wallet.answerPayments(9, 1)
 	wallet.saveYear()
-	wallet.wantHours("wallet", before.Add(-time.Hour), before.UTC().Format("01-02 15")+" allow 40 deny 2", network.At.UTC().Format("01-02 15")+" allow 39 deny 2")
+	wallet.wantHours("wallet", yesterday.Add(-time.Hour), yesterday.UTC().Format("01-02 15")+" allow 40 deny 2", network.At.UTC().Format("01-02 15")+" allow 39 deny 2")
 }
