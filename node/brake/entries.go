@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The ids of the entries in the inbox. The first entry is about the institution's own nodes. The
-// second is at the hub, and is about all other institutions.
+// IDs of inbox entries. ownEntryID covers the institution's own nodes. membersEntryID exists only
+// at the hub and covers all institutions that report to it.
 const (
 	ownEntryID     = "rules-braked"
 	membersEntryID = "members-braked"
@@ -18,29 +18,32 @@ var entryKinds = map[string]string{ownEntryID: "rules_braked", membersEntryID: "
 
 const (
 	doneState    = "done"  // the state of a closed entry
-	endedOutcome = "ended" // the outcome if the rule set is not active any more
+	endedOutcome = "ended" // the rule set is no longer active
 )
 
-// updateEntry creates or updates an entry of the inbox from a report of braked rules (rules that run as in
-// the rule set before). at is the time of the report, in Unix milliseconds. The entry counts as new again
-// if the report names a rule that the entry lacks or is about another rule set, or if the entry had ended.
-func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, at int64, institutions int) error {
+// updateEntry creates or updates an inbox entry from a report of braked rules. A rule is braked
+// when the node reverts it to its version in the previous rule set. reportedAt is in Unix
+// milliseconds.
+//
+// The entry is marked as new if the report adds a rule, concerns a different rule set, or reopens
+// an ended entry.
+func (k *Keeper) updateEntry(id string, report *apiv1.NoteBrakedRequest, reportedAt int64, institutions int) error {
 	return k.inbox.Put(id, func(e *apiv1.InboxEntry) (needsAction bool) {
 		if e.RulesVersion != report.RulesVersion || e.Outcome == endedOutcome {
-			if at < e.SinceMs {
-				return false // the entry is about a newer rule set than the report
+			if reportedAt < e.SinceMs {
+				return false // the report is older than the entry
 			}
 			e.Rules, e.Outcome = nil, ""
 		}
-		all := union(slices.Clone(e.Rules), report.Rules)
-		needsAction = len(all) > len(e.Rules)
-		e.What, e.RulesVersion, e.Rules, e.SinceMs, e.Count = entryKinds[id], report.RulesVersion, all, report.AtMs, uint32(institutions)
+		merged := union(slices.Clone(e.Rules), report.Rules)
+		needsAction = len(merged) > len(e.Rules)
+		e.What, e.RulesVersion, e.Rules, e.SinceMs, e.Count = entryKinds[id], report.RulesVersion, merged, report.AtMs, uint32(institutions)
 		return needsAction
 	})
 }
 
-// closeEntries closes the entries about rule sets that are not active any more. Their advice, to restore the earlier
-// set, would be wrong for the next set.
+// closeEntries closes the entries about rule sets that are no longer active. An entry advises
+// restoring the previous rule set, which would be wrong once another set is active.
 func (k *Keeper) closeEntries() error {
 	for id := range entryKinds {
 		e := k.inbox.Get(id)
@@ -52,7 +55,7 @@ func (k *Keeper) closeEntries() error {
 			return err
 		}
 		if set == nil || set.State != risk.RulesSuperseded && set.State != risk.RulesRolledBack {
-			continue // it may be active at some institutions
+			continue // may still be active at some institutions
 		}
 		if err := k.inbox.Put(id, func(current *apiv1.InboxEntry) bool {
 			if current.RulesVersion == e.RulesVersion {

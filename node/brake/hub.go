@@ -20,44 +20,43 @@ import (
 )
 
 const (
-	// reportRetention is how long a node tries to send a report to the hub, and how long the hub
-	// counts the institution that has sent the report.
+	// reportRetention is how long a report is kept, both in the sender's queue and at the hub.
 	reportRetention = 7 * 24 * time.Hour
 	callTimeout     = 10 * time.Second
-	// retryDelay is how long a node waits after the first failure. Each further failure doubles the time, up to an
-	// hour.
+	// retryDelay is the base delay between attempts. Each failure doubles the delay, up to an hour.
 	retryDelay = 10 * time.Second
 )
 
-// lastFault remembers the last fault, so that a lasting fault is logged only once.
-type lastFault struct{ text string }
+// errorLogger suppresses consecutive repeats of the same error.
+type errorLogger struct{ lastText string }
 
-func (f *lastFault) logOnce(log *slog.Logger, message string, err error) {
+func (f *errorLogger) logOnce(log *slog.Logger, message string, err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != f.text {
+	if text != "" && text != f.lastText {
 		log.Warn(message, "error", err)
 	}
-	f.text = text
+	f.lastText = text
 }
 
-// reportToHub sends reports of braked rules (rules that run as in the rule set before) to the hub until the
-// context ends.
+// reportToHub sends queued reports to the hub, the institution that publishes the rules, until ctx
+// is done. A report lists the rules that this institution has braked, that is, reverted to their
+// previous version.
 func (k *Keeper) reportToHub(ctx context.Context) {
-	var lastFault lastFault
-	pause := retryDelay
+	var errLog errorLogger
+	backoff := retryDelay
 	for {
 		err := k.sendReports(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		lastFault.logOnce(k.Log, "cannot report the braked rules to the hub", err)
-		if pause = min(2*pause, time.Hour); err == nil {
-			pause = retryDelay
+		errLog.logOnce(k.Log, "cannot report the braked rules to the hub", err)
+		if backoff = min(2*backoff, time.Hour); err == nil {
+			backoff = retryDelay
 		}
-		timer := time.NewTimer(pause)
+		timer := time.NewTimer(backoff)
 		select {
 		case <-k.hubSignal:
 		case <-timer.C:
@@ -81,7 +80,7 @@ func (k *Keeper) sendReports(ctx context.Context) error {
 		}
 		if err := k.records.Change(func() ([]shared.Record, error) {
 			if current, ok := k.records.Get(r.ID); !ok || current.Value != r.Value {
-				return nil, nil // the report has changed meanwhile
+				return nil, nil // changed in the meantime; keep it queued
 			}
 			return []shared.Record{{ID: r.ID, IsRemoved: true}}, nil
 		}); err != nil {
@@ -119,9 +118,9 @@ func (k *Keeper) sendToNode(ctx context.Context, node *risk.PutNode, report *api
 	return err
 }
 
-// hubNodes returns the nodes that claim to belong to the hub. The ledger does not name them, so
-// hubNodes sends an empty request to the nodes of all other institutions. If two institutions claim
-// to be the hub, neither gets the report.
+// hubNodes returns the nodes that claim to belong to the hub. The ledger does not record which
+// nodes these are, so hubNodes probes the nodes of all other institutions with an empty request. If
+// two institutions claim to be the hub, it returns an error.
 func (k *Keeper) hubNodes(ctx context.Context) (list []*risk.PutNode, err error) {
 	nodes, err := k.OtherNodes()
 	if err != nil {
@@ -150,8 +149,8 @@ func (k *Keeper) isHubNode() bool {
 	return err == nil && net != nil && k.Config.Reporter == net.Hub.String()
 }
 
-// NoteBraked records which rules another institution has braked. Only a node of the hub accepts this call.
-// A request without a rule set only asks whether this node belongs to the hub.
+// NoteBraked records which rules another institution has braked. Only hub nodes accept this call. A
+// request with RulesVersion 0 is a probe and records nothing.
 func (k *Keeper) NoteBraked(ctx context.Context, report *apiv1.NoteBrakedRequest) (*apiv1.NoteBrakedResponse, error) {
 	if !k.isHubNode() {
 		return nil, status.Error(codes.FailedPrecondition, "this node does not belong to the hub")
@@ -162,8 +161,8 @@ func (k *Keeper) NoteBraked(ctx context.Context, report *apiv1.NoteBrakedRequest
 	return &apiv1.NoteBrakedResponse{}, k.recordReport(k.Caller(ctx).Institution, report)
 }
 
-// recordReport records which rules an institution has braked, and updates the hub's inbox entry. A
-// report can only name rules of a published set, so the number of reports needs no other limit.
+// recordReport stores an institution's report and updates the hub's inbox entry. Reports need no
+// rate limit, because the hub keeps only one per institution and published rule set.
 func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedRequest) error {
 	source, set, err := k.state.RuleSource(report.RulesVersion)
 	if err != nil {
@@ -176,7 +175,7 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if len(report.Rules) > len(parsed.Rules) { // the whole request is stored
+	if len(report.Rules) > len(parsed.Rules) { // bounds the size of the stored report
 		return status.Errorf(codes.InvalidArgument, "rules: rule set %d has %d rules, and not %d; name each once", report.RulesVersion, len(parsed.Rules), len(report.Rules))
 	}
 	for _, id := range report.Rules {

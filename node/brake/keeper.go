@@ -1,16 +1,17 @@
-// Package brake protects good payments from mistakes in a new rule set. If a rule of the new set stops too
-// many good payments, the node brakes the rule: it runs the rule as in the rule set before. The files:
+// Package brake protects legitimate payments from mistakes in a new rule set. If a new or changed
+// rule stops too many of them, the node "brakes" the rule: it reverts the rule to its behavior in
+// the previous rule set.
 //
-// - keeper.go: counts the payments of the active rule set, and brakes rules
-// - watched.go: the rule set that is watched
-// - payers.go: the payers that the node knows, on disk
-// - records.go: the braked rules, on disk and at the institution's other nodes
-// - hub.go: reports braked rules to the hub, without data of payments
-// - entries.go: the entries of the inbox
-// - service.go: answers calls that read the state of the brake, or switch it
+//   - keeper.go: counts payments under the active rule set, and brakes rules
+//   - watched.go: tracks the active rule set
+//   - payers.go: remembers and persists known payers
+//   - records.go: persists braked rules and shares them with the institution's other nodes
+//   - hub.go: reports braked rules to the hub, without payment data
+//   - entries.go: maintains the inbox entries
+//   - service.go: serves the RPCs that inspect and switch the brake
 //
-// Package brake at the top of the module decides when a rule stops too many payments. Package check
-// runs the braked rules.
+// The top-level package brake decides when a rule stops too many payments. Package check evaluates
+// the braked rules.
 package brake
 
 import (
@@ -36,13 +37,14 @@ type State interface {
 	RuleSource(version uint32) (source []byte, set *risk.RuleSet, err error)
 }
 
-// Inbox has the entries that people of the institution read and close.
+// Inbox holds notifications for the institution's staff.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
-// Keeper counts the payments that the active rule set stops on its first day, and brakes its rules.
+// Keeper counts the payments stopped during the first day of the active rule set, and brakes the
+// rules that stop too many.
 type Keeper struct {
 	apiv1.UnimplementedBrakesServer
 	*env.Env
@@ -54,22 +56,22 @@ type Keeper struct {
 	records    *shared.Set
 	watched    atomic.Pointer[watchedSet] // never nil
 	wakeSignal chan struct{}              // capacity 1; wakes Run
-	hubSignal  chan struct{}              // capacity 1; wakes the goroutine that reports to the hub
+	hubSignal  chan struct{}              // capacity 1; wakes reportToHub
 
-	mu        sync.Mutex
-	badRules  []badRules         // found by CountPayment, not braked yet
-	record    *apiv1.BrakeRecord // rules that this node runs as before; nil if there are none
-	isSaved   bool               // record is on disk
-	lastFault lastFault
+	mu      sync.Mutex
+	pending []brakeRequest     // queued by CountPayment
+	record  *apiv1.BrakeRecord // this node's braked rules; nil if none
+	isSaved bool               // record is on disk
+	errLog  errorLogger
 }
 
-// badRules has the rules of a set that stop too many good payments.
-type badRules struct {
-	set   *watchedSet
-	rules []string
+// brakeRequest lists rules that should be braked.
+type brakeRequest struct {
+	ruleSet *watchedSet
+	rules   []string
 }
 
-// New returns the keeper of a node. Its checker has no rules yet.
+// New returns a Keeper. The checker must not have loaded any rules yet.
 func New(e *env.Env, records *shared.Store, checker *check.Checker, state State, inbox Inbox) (*Keeper, error) {
 	k := &Keeper{Env: e, checker: checker, state: state, inbox: inbox, wakeSignal: make(chan struct{}, 1), hubSignal: make(chan struct{}, 1)}
 	k.watched.Store(&watchedSet{counter: brake.NewDayCounter(0)})
@@ -80,9 +82,9 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 	return k, nil
 }
 
-// Follow starts to watch the newest rule set of a batch, if the batch has rule sets. It runs after
-// the checker, on the goroutine that applies commands, so it must not wait for the disk. When it
-// returns, the rules that were braked before a restart are braked again.
+// Follow starts watching the newest rule set in batch, if any. It also reapplies the brakes saved
+// for that set, for example before a restart. Follow runs after the checker has processed the
+// batch, on the goroutine that applies commands, so it must not block on disk I/O.
 func (k *Keeper) Follow(batch *check.Batch) {
 	if k == nil || len(batch.Rules) == 0 {
 		return
@@ -100,9 +102,9 @@ func (k *Keeper) Follow(batch *check.Batch) {
 	signal(k.wakeSignal)
 }
 
-// CountPayment counts a payment on the first day of a rule set, if the node knows the payer from earlier
-// payments. If rules stop too many payments, it wakes the keeper to brake them. It runs on the goroutine of
-// the check.
+// CountPayment counts a payment made on the first day of a rule set. Payments from unknown payers
+// are ignored. If some rules have now stopped too many payments, CountPayment wakes Run to brake
+// them. It is called from the check's goroutine.
 func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	if k == nil {
 		return // the node is still opening its state
@@ -117,13 +119,13 @@ func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	}
 	if rules := watched.counter.Add(subjectKey(&payment.Query.Subjects[payment.Payer]), payee, payment.Stops); len(rules) > 0 {
 		k.mu.Lock()
-		k.badRules = append(k.badRules, badRules{watched, rules})
+		k.pending = append(k.pending, brakeRequest{watched, rules})
 		k.mu.Unlock()
 		signal(k.wakeSignal)
 	}
 }
 
-// LearnPayer remembers the payer of a payment that the node has allowed. It runs on the goroutine of the check.
+// LearnPayer remembers the payer of an allowed payment. It is called from the check's goroutine.
 func (k *Keeper) LearnPayer(q *check.Query) {
 	if k != nil {
 		k.payers.add(q)
@@ -137,7 +139,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// updateInterval is how often the keeper checks whether a day is over or data must be saved.
+// updateInterval is how often Run calls update when nothing wakes it.
 const updateInterval = 10 * time.Second
 
 // Run brakes rules until the context ends.
@@ -148,7 +150,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	tick := time.NewTicker(updateInterval)
 	defer tick.Stop()
 	for {
-		k.lastFault.logOnce(k.Log, "cannot save the braked rules", k.update())
+		k.errLog.logOnce(k.Log, "cannot save the braked rules", k.update())
 		select {
 		case <-k.wakeSignal:
 		case <-tick.C:
@@ -158,15 +160,15 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// update brakes the rules that CountPayment has found, and saves everything that has changed.
+// update brakes the rules queued by CountPayment and saves any changes.
 func (k *Keeper) update() error {
 	k.applyRecords()
 	k.mu.Lock()
-	found := k.badRules
-	k.badRules = nil
+	pending := k.pending
+	k.pending = nil
 	k.mu.Unlock()
-	for _, b := range found {
-		k.brakeRules(b)
+	for _, req := range pending {
+		k.brakeRules(req)
 	}
 	now := k.Now()
 	if !k.watched.Load().isFirstDay(now.UnixMilli()) {
@@ -176,10 +178,10 @@ func (k *Keeper) update() error {
 	return errors.Join(k.saveRecord(), k.closeEntries())
 }
 
-// brakeRules makes the checker run rules as in the rule set before. They are saved only afterwards, because
-// until then they stop good payments.
-func (k *Keeper) brakeRules(found badRules) {
-	watched := found.set
+// brakeRules applies the brake in the checker and leaves saving for later. The rules keep stopping
+// legitimate payments until they are braked, so this must not wait for the disk.
+func (k *Keeper) brakeRules(req brakeRequest) {
+	watched := req.ruleSet
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if watched != k.watched.Load() {
@@ -189,18 +191,18 @@ func (k *Keeper) brakeRules(found badRules) {
 	if k.record != nil {
 		record.Rules = slices.Clone(k.record.Rules)
 	}
-	for _, id := range found.rules {
+	for _, id := range req.rules {
 		if !slices.ContainsFunc(record.Rules, func(r *apiv1.BrakeRule) bool { return r.Rule == id }) {
 			record.Rules = append(record.Rules, &apiv1.BrakeRule{Rule: id, Stopped: countStopped(watched.counter, id), BrakedAtMs: k.Now().UnixMilli()})
 		}
 	}
 	k.checker.Brake(watched.hash, ruleIDs(record))
 	k.record, k.isSaved = record, false
-	k.Log.Error("alarm", "error", alarmOf(record, watched.formerVersion))
+	k.Log.Error("alarm", "error", newAlarm(record, watched.formerVersion))
 }
 
-func countStopped(day *brake.DayCounter, rule string) uint64 {
-	for _, r := range day.Figures().ByRule {
+func countStopped(counter *brake.DayCounter, rule string) uint64 {
+	for _, r := range counter.Figures().ByRule {
 		if r.Rule == rule {
 			return r.Stopped
 		}
@@ -215,8 +217,8 @@ func ruleIDs(record *apiv1.BrakeRecord) (ids []string) {
 	return ids
 }
 
-// Finish saves the known payers when the node ends. If abandoned is set, the node ends as if it had
-// crashed, so Finish saves nothing.
+// Finish saves the known payers at shutdown. If abandoned is set, it saves nothing, to simulate a
+// crash.
 func (k *Keeper) Finish(abandoned bool) error {
 	if k == nil || abandoned {
 		return nil

@@ -26,7 +26,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// testNode is a node of an institution that has its state in memory. Only the test moves its clock.
+// testNode is a node with in-memory state and a fake clock.
 type testNode struct {
 	*Keeper
 	t     *testing.T
@@ -38,7 +38,6 @@ type testNode struct {
 	batch check.Batch
 }
 
-// fakeState is the replicated state.
 type fakeState struct {
 	hub   risk.ID
 	batch *check.Batch
@@ -82,7 +81,7 @@ func newTestNode(t *testing.T) *testNode {
 
 type callerKey struct{}
 
-// start opens the files as a new process does, and begins to follow the rule sets.
+// start opens the node's files, as after a restart, and loads the rule sets.
 func (node *testNode) start() {
 	node.t.Helper()
 	node.store = shared.New(node.env)
@@ -122,7 +121,7 @@ func (node *testNode) changeRules(change func(*check.Batch)) {
 	node.updateOnce()
 }
 
-// correctedBatch returns the batch after CorrectFormerSet, as the checker gets it.
+// correctedBatch returns a copy of the batch with CorrectFormerSet applied.
 func (node *testNode) correctedBatch() check.Batch {
 	node.t.Helper()
 	batch := node.batch
@@ -132,7 +131,7 @@ func (node *testNode) correctedBatch() check.Batch {
 	return batch
 }
 
-// updateOnce does the work of Run once.
+// updateOnce performs one iteration of Run.
 func (node *testNode) updateOnce() {
 	node.t.Helper()
 	if err := node.update(); err != nil {
@@ -143,22 +142,21 @@ func (node *testNode) updateOnce() {
 	}
 }
 
-// newQuery returns a query about a payment by a payer.
 func newQuery(payer int) *check.Query {
 	token := risk.Token{}
 	binary.LittleEndian.PutUint64(token[:], uint64(payer))
 	return &check.Query{Payment: risk.Payment{Phase: risk.PhaseIn}, Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayer, Asked: []risk.Asked{{Kind: risk.KindPhone, Token: token}}}}}
 }
 
-// allowPayments makes the node allow one payment of each payer. The payers are numbers from from to to-1.
+// allowPayments simulates one allowed payment for each payer in [from, to).
 func (node *testNode) allowPayments(from, to int) {
 	for n := from; n < to; n++ {
 		node.LearnPayer(newQuery(n))
 	}
 }
 
-// stopPayments makes a rule stop one payment of each payer. It reports whether the node has then braked the
-// rule: a braked rule runs as in the rule set before.
+// stopPayments simulates rule stopping one payment for each payer in [from, to). It reports whether
+// the rule is then braked, that is, reverted to its previous version.
 func (node *testNode) stopPayments(from, to int, rule string) (braked bool) {
 	node.t.Helper()
 	for n := from; n < to; n++ {
@@ -198,7 +196,7 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 			node.changeRules(c.change)
 			for _, restarted := range []bool{false, true} {
 				if got := node.checker.BrakedRules(); (len(got) == 1) != c.staysBraked || (node.Alarm() != nil) != c.staysBraked {
-					t.Errorf("restarted %v: %v run as before, the alarm is %v", restarted, got, node.Alarm())
+					t.Errorf("restarted %v: got braked rules %v and alarm %v", restarted, got, node.Alarm())
 				}
 				node.stop()
 				node.now = node.now.Add(30 * time.Hour)
@@ -208,9 +206,8 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 	}
 }
 
-// A rule was braked, and the hub does not correct it. The next set has the same rule, so that set is
-// compared with the set before the one in which the rule was braked. Later the hub goes back to the set in
-// which the rule was braked first.
+// A rule of set 2 is braked, and set 3 still contains the same rule. Set 3 must then be compared
+// with set 1, not with set 2. Finally, set 2 is reactivated and its rule is braked again.
 func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
@@ -222,30 +219,30 @@ func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 	if !node.stopPayments(0, 20, "large") {
 		t.Fatal("nothing is braked")
 	}
-	requireComparisonWithFirstSet := func(when string, braked bool) {
+	wantComparedWithFirstSet := func(step string, braked bool) {
 		t.Helper()
 		status, err := node.GetBrake(t.Context(), nil)
 		if err != nil || status.FormerVersion != 1 || slices.Contains(node.checker.BrakedRules(), "large") != braked {
-			t.Errorf("%s: %v, %v; %v run as before", when, status, err, node.checker.BrakedRules())
+			t.Errorf("%s: %v, %v; braked rules: %v", step, status, err, node.checker.BrakedRules())
 		}
 	}
 	node.changeRules(func(b *check.Batch) {
 		b.Rules, b.FormerSet = append([]check.RuleSet{newRuleSet(3, "large", "new")}, b.Rules...), b.Rules[0]
 	})
-	requireComparisonWithFirstSet("the next set", false)
+	wantComparedWithFirstSet("the next set", false)
 	if !node.stopPayments(20, 40, "large") {
 		t.Error("the same mistake is not found again")
 	}
 	node.stop()
 	node.now = node.now.Add(30 * time.Hour)
 	node.start()
-	requireComparisonWithFirstSet("the next set, after a restart", true)
+	wantComparedWithFirstSet("the next set, after a restart", true)
 	node.changeRules(func(b *check.Batch) { activateSecondSet(b); b.FormerSet, b.ActiveSince = check.RuleSet{}, 0 })
-	requireComparisonWithFirstSet("the set that has come back", true)
+	wantComparedWithFirstSet("the reactivated set", true)
 }
 
-// The entry advises people to go back to the earlier rule set. If the advice stayed after they have
-// done so, they would apply it to the next set.
+// The inbox entry advises restoring the previous rule set. It must close when another set becomes
+// active, or users would roll back the wrong set.
 func TestEntryIsAboutActiveRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
@@ -260,7 +257,7 @@ func TestEntryIsAboutActiveRuleSet(t *testing.T) {
 		t.Helper()
 		e := node.box.Get("rules-braked")
 		if got := fmt.Sprint(e.GetState(), " ", e.GetRulesVersion(), " ", e.GetRules()); got != want {
-			t.Errorf("the entry has %s, want %s", got, want)
+			t.Errorf("got entry %s, want %s", got, want)
 		}
 	}
 	activate(2)
@@ -274,7 +271,6 @@ func TestEntryIsAboutActiveRuleSet(t *testing.T) {
 	wantEntry("new 2 [new]")
 }
 
-// Payers whose payments were allowed on the first day of a rule set are known on the next day.
 func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 	node := newTestNode(t)
 	node.allowPayments(0, 100)
@@ -284,11 +280,11 @@ func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 			node.start()
 		}
 		if node.stopPayments(0, 100, "large") {
-			t.Fatalf("payments of payers who are new since the first day have braked a rule; after a restart: %v", restart)
+			t.Fatalf("restart %v: payers first seen today caused a rule to be braked", restart)
 		}
 	}
 	if status, err := node.GetBrake(t.Context(), nil); err != nil || !status.NoPayers || status.State != "watching" {
-		t.Errorf("%v, %v", status, err)
+		t.Errorf("got %v, %v; want state watching and no payers", status, err)
 	}
 	node.now = node.now.Add(25 * time.Hour)
 	node.updateOnce()
@@ -302,18 +298,18 @@ func TestPayersOfFirstDayAreKnownNextDay(t *testing.T) {
 	node.now = node.now.Add(180 * 24 * time.Hour)
 	node.start()
 	if !node.payers.known.Load().IsEmpty() {
-		t.Error("payers are known who have not paid for 180 days")
+		t.Error("payers are still known after 180 idle days")
 	}
 }
 
-func TestKilledNodeKnowsItsPayers(t *testing.T) {
+func TestKnownPayersSurviveCrash(t *testing.T) {
 	node := newTestNode(t)
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })
 	node.allowPayments(0, 100)
 	node.changeRules(func(b *check.Batch) {
 		b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 	})
-	if err := errors.Join(node.store.Close(), node.box.Close()); err != nil { // Finish is not called
+	if err := errors.Join(node.store.Close(), node.box.Close()); err != nil { // crash: skip Finish
 		t.Fatal(err)
 	}
 	node.start()
@@ -331,14 +327,14 @@ func TestDamagedPayersFileIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, bad := range [][]byte{{}, data[:len(data)/2], []byte("something else"), bytes.Repeat([]byte{0}, 100)} {
-		if err := os.WriteFile(file, bad, 0o600); err != nil {
+	for _, damaged := range [][]byte{{}, data[:len(data)/2], []byte("something else"), bytes.Repeat([]byte{0}, 100)} {
+		if err := os.WriteFile(file, damaged, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		node.log.Reset()
 		node.start()
 		if !strings.Contains(node.log.String(), "starts without known payers") {
-			t.Errorf("%.20q: the log says %s", bad, &node.log)
+			t.Errorf("%.20q: the log says %s", damaged, &node.log)
 		}
 		node.stop()
 	}
@@ -365,16 +361,15 @@ func TestInstitutionCanSwitchBrake(t *testing.T) {
 	for _, off := range []bool{true, false} {
 		status, err := node.SwitchBrake(ctx, &apiv1.SwitchBrakeRequest{RulesVersion: 2, Off: off})
 		if err != nil || (status.State == "off") != off || len(status.Rules) > 0 || len(node.checker.BrakedRules()) > 0 {
-			t.Errorf("off %v: %v, %v; %v run as before", off, status, err, node.checker.BrakedRules())
+			t.Errorf("off %v: %v, %v; braked rules: %v", off, status, err, node.checker.BrakedRules())
 		}
 		if braked := node.stopPayments(30, 50, "new"); braked == off {
-			t.Errorf("off %v: payments are stopped, and the rule is braked: %v", off, braked)
+			t.Errorf("off %v: got braked = %v, want the opposite", off, braked)
 		}
 	}
 }
 
-// The hub's inbox has one entry for all institutions. The hub refuses reports about rules that do not
-// exist.
+// The hub keeps one inbox entry for all institutions, and rejects reports about nonexistent rules.
 func TestHubRecordsBrakedRulesOfMembers(t *testing.T) {
 	node := newTestNode(t)
 	sendReport := func(from string, version uint32, rules ...string) error {
@@ -386,18 +381,18 @@ func TestHubRecordsBrakedRulesOfMembers(t *testing.T) {
 		from    string
 		version uint32
 		rules   []string
-		refused bool
+		wantErr bool
 		want    string
 	}{
-		{"bank", 0, nil, false, "[] 0"}, // asks whether this is a node of the hub
+		{"bank", 0, nil, false, "[] 0"}, // probe for a hub node
 		{"bank", 2, []string{"other"}, true, "[] 0"},
 		{"bank", 4, []string{"large"}, true, "[] 0"},
-		{"bank", 2, slices.Repeat([]string{"large"}, 100_000), true, "[] 0"}, // it would fill the hub's records
+		{"bank", 2, slices.Repeat([]string{"large"}, 100_000), true, "[] 0"}, // too large to store
 		{"bank", 2, []string{"large"}, false, "[large] 1"},
 		{"bank", 2, []string{"large"}, false, "[large] 1"},
 		{"wallet", 2, []string{"new", "new"}, false, "[large new] 2"},
 	} {
-		if err := sendReport(c.from, c.version, c.rules...); (err != nil) != c.refused {
+		if err := sendReport(c.from, c.version, c.rules...); (err != nil) != c.wantErr {
 			t.Errorf("%s reports %v of set %d: %v", c.from, c.rules, c.version, err)
 		}
 		if e := node.box.Get("members-braked"); fmt.Sprint(e.GetRules(), " ", e.GetCount()) != c.want {

@@ -24,41 +24,43 @@ import (
 const (
 	// maxPayers is the maximum number of payers that a node remembers. They take 4 MiB of memory.
 	maxPayers = 1 << 20
-	// saveInterval is the time between two saves. A crash loses the payers that the node has
-	// learned since the last save. A node that has just started saves after firstSaveDelay. Each
-	// node also saves when a rule set becomes active. The brake counts only payers who were known at
-	// that moment, so a crash must not lose them.
+	// saveInterval is the time between periodic saves. A crash loses the payers learned since the
+	// last save. The first save happens firstSaveDelay after startup. The node also saves when a
+	// rule set becomes active, because the brake depends on the payers known at that moment.
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
-	// forgetDays is the number of parts of the table. Each day, the node clears the next part, so no
-	// payer is remembered for longer. A payer's next payment adds him again. The number is less than
-	// the retention time, because payers of a rule set's first day enter the table a day late.
-	forgetDays = check.IdleMillis/dayMillis - 2
-	dayMillis  = int64(24 * time.Hour / time.Millisecond)
+	// forgetCycleDays is how long it takes to clear the whole table, at one slice per day. A
+	// cleared payer is added again by the next payment. The cycle is shorter than the retention
+	// time, because payers seen on a rule set's first day enter the table a day late.
+	forgetCycleDays = check.IdleMillis/dayMillis - 2
+	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
 
-// payers remembers everybody who has made an allowed payment at this node. The brake takes a new rule back if
-// it stops too many of them. A payer who first pays on the first day of a rule set is known only when the day
-// is over, or when the next set becomes active. Otherwise, invented payers could make the node take a good rule back.
+// payers remembers everyone who has made an allowed payment at this node. The brake reverts a new
+// rule if it stops too many of these known payers.
+//
+// Payers first seen on the first day of a rule set become known only when that day ends or the next
+// set becomes active. Otherwise an attacker could invent payers to get a good rule reverted.
 type payers struct {
 	path string
 	log  *slog.Logger
 
 	known        atomic.Pointer[brake.Payers]
-	firstDay     atomic.Pointer[brake.Payers] // payers of the first day; nil on other days
-	hasUnsaved   atomic.Bool                  // there are payers that the file lacks
-	mustSaveSoon atomic.Bool                  // a rule set has become active since the last save
+	firstDay     atomic.Pointer[brake.Payers] // non-nil only on a rule set's first day
+	hasUnsaved   atomic.Bool                  // the file is out of date
+	mustSaveSoon atomic.Bool                  // a rule set became active since the last save
 
-	mu        sync.Mutex // never held while somebody waits for the disk
-	rulesHash risk.Hash  // the rule set of firstDay
+	mu        sync.Mutex // never held during disk I/O
+	rulesHash risk.Hash  // the rule set that firstDay belongs to
 
-	// Only the goroutine that saves uses these fields.
-	savedAt time.Time
-	day     int64 // payers were forgotten up to this day, in days since 1970
+	// The following fields are owned by the saving goroutine.
+	savedAt        time.Time
+	forgottenUntil int64 // progress of forget, in days since 1970
 }
 
-// subjectKey returns the number under which the table has a subject. It uses the subject's first token (the
-// hash of its identifier). Further tokens are hashes of a part of the identifier, or were made with another key.
+// subjectKey returns the table key of a payer or payee. It is derived from the subject's first
+// token, the keyed hash of its full identifier. Any further tokens hash only part of the identifier
+// or use a different key.
 func subjectKey(s *check.Subject) uint64 {
 	if len(s.Asked) == 0 {
 		return 0
@@ -77,7 +79,7 @@ func (p *payers) add(q *check.Query) {
 		table = p.known.Load()
 	}
 	s := &q.Subjects[payer]
-	for i := range s.Asked { // one for each token key in use
+	for i := range s.Asked { // one token per hash key in use
 		if s.Asked[i].Kind == s.Kind {
 			table.Add(brake.KeyOf(s.Kind, &s.Asked[i].Token))
 		}
@@ -87,8 +89,8 @@ func (p *payers) add(q *check.Query) {
 	}
 }
 
-// isPayment reports whether a check is about a payment that is about to be made. A look-up, or a check of a
-// new customer, names somebody who perhaps never paid.
+// isPayment reports whether a check concerns an upcoming payment. Lookups and onboarding checks do
+// not count, because their subject may never pay.
 func isPayment(p *risk.Payment) bool {
 	switch p.Phase {
 	case risk.PhaseIn:
@@ -99,7 +101,6 @@ func isPayment(p *risk.Payment) bool {
 	return (p.Amount != 0 || p.TransactionID != "") && p.Purpose&(risk.PurposeOnboarding|risk.PurposeInvestigation) == 0
 }
 
-// has reports whether a subject is a known payer.
 func (p *payers) has(s *check.Subject) bool {
 	known := p.known.Load()
 	for i := range s.Asked {
@@ -125,7 +126,7 @@ func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
 	}
 }
 
-// endDay makes the payers of a rule set's first day known, when that day is over.
+// endDay is called once the first day of the rule set is over.
 func (p *payers) endDay() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,58 +141,58 @@ func (p *payers) mergeFirstDay() {
 	}
 }
 
-// forget removes one part of the known payers for each day that has passed. Payers who still pay
-// are soon known again.
+// forget clears one slice of the table for each day that has passed.
 func (p *payers) forget(now time.Time) {
 	today := now.UnixMilli() / dayMillis
-	for p.day = max(p.day, today-forgetDays); p.day < today; p.day++ {
-		p.known.Load().Forget(int(p.day%forgetDays), int(forgetDays))
+	for p.forgottenUntil = max(p.forgottenUntil, today-forgetCycleDays); p.forgottenUntil < today; p.forgottenUntil++ {
+		p.known.Load().Forget(int(p.forgottenUntil%forgetCycleDays), int(forgetCycleDays))
 		p.hasUnsaved.Store(true)
 	}
 }
 
-// open reads the payers from their file. Without the file, the node learns its payers again.
+// open loads the payers from their file. If the file is missing or unreadable, the table starts
+// empty.
 func (p *payers) open(e *env.Env) {
-	p.path, p.log, p.savedAt, p.day = filepath.Join(e.Config.Data, "payers"), e.Log, e.Now().Add(firstSaveDelay-saveInterval), e.Now().UnixMilli()/dayMillis
+	p.path, p.log, p.savedAt, p.forgottenUntil = filepath.Join(e.Config.Data, "payers"), e.Log, e.Now().Add(firstSaveDelay-saveInterval), e.Now().UnixMilli()/dayMillis
 	p.known.Store(brake.NewPayers(maxPayers))
 	if err := p.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.log.Warn("the brake starts without known payers, because their file cannot be read", "file", p.path, "error", err)
 	}
 }
 
-// read reads the hash of a rule set, the day, the known payers, and the payers of the set's first
-// day if the file has them.
+// read decodes the file. It contains the rule set hash, forgottenUntil, the known payers, a flag
+// byte and, if the flag is set, the first-day payers.
 func (p *payers) read() error {
 	file, err := os.Open(p.path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	unpacked, err := zstd.NewReader(file, zstd.WithDecoderConcurrency(1))
+	decoder, err := zstd.NewReader(file, zstd.WithDecoderConcurrency(1))
 	if err != nil {
 		return err
 	}
-	defer unpacked.Close()
+	defer decoder.Close()
 	var header [len(risk.Hash{}) + 8]byte
-	if _, err := io.ReadFull(unpacked, header[:]); err != nil {
+	if _, err := io.ReadFull(decoder, header[:]); err != nil {
 		return err
 	}
-	known, err := brake.ReadPayers(unpacked)
+	known, err := brake.ReadPayers(decoder)
 	if err != nil {
 		return err
 	}
 	var firstDayFlag [1]byte
-	if _, err := io.ReadFull(unpacked, firstDayFlag[:]); err != nil {
+	if _, err := io.ReadFull(decoder, firstDayFlag[:]); err != nil {
 		return err
 	}
 	if firstDayFlag[0] != 0 {
-		firstDay, err := brake.ReadPayers(unpacked)
+		firstDay, err := brake.ReadPayers(decoder)
 		if err != nil {
 			return err
 		}
 		p.firstDay.Store(firstDay)
 	}
-	p.rulesHash, p.day = risk.Hash(header[:len(p.rulesHash)]), int64(binary.LittleEndian.Uint64(header[len(p.rulesHash):]))
+	p.rulesHash, p.forgottenUntil = risk.Hash(header[:len(p.rulesHash)]), int64(binary.LittleEndian.Uint64(header[len(p.rulesHash):]))
 	p.known.Store(known)
 	return nil
 }
@@ -206,7 +207,7 @@ func (p *payers) saveIfDue(now time.Time) {
 	}
 }
 
-// save writes the file if there are new payers.
+// save writes the file if anything has changed.
 func (p *payers) save(now time.Time) error {
 	p.savedAt = now
 	if !p.hasUnsaved.Swap(false) {
@@ -215,7 +216,7 @@ func (p *payers) save(now time.Time) error {
 	p.mu.Lock()
 	rulesHash, known, firstDay := p.rulesHash, p.known.Load(), p.firstDay.Load()
 	p.mu.Unlock()
-	data, err := encodePayers(binary.LittleEndian.AppendUint64(rulesHash[:], uint64(p.day)), known, firstDay)
+	data, err := encodePayers(binary.LittleEndian.AppendUint64(rulesHash[:], uint64(p.forgottenUntil)), known, firstDay)
 	if err == nil {
 		err = env.WriteFile(p.path, data)
 	}
@@ -225,7 +226,7 @@ func (p *payers) save(now time.Time) error {
 	return err
 }
 
-// encodePayers returns the content of the file.
+// encodePayers returns the compressed file contents. See read for the format.
 func encodePayers(header []byte, known, firstDay *brake.Payers) ([]byte, error) {
 	var data bytes.Buffer
 	compressed, err := zstd.NewWriter(&data, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))

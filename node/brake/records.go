@@ -16,17 +16,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The kinds of records about braked rules (rules that run as in the rule set before), by the prefix of
-// their ids. Only the hub's nodes have records of the last kind.
+// Record ID prefixes. A braked rule is a rule that the node has reverted to its previous version.
+// HASH and VERSION identify a rule set. memberPrefix is used only on the hub's nodes.
 const (
-	brakedPrefix = "braked/"   // NODE/HASH of a rule set: a BrakeRecord
-	offPrefix    = "off/"      // HASH of a rule set for which the institution has switched the brake off
-	unsentPrefix = "untold/"   // VERSION: a NoteBrakedRequest that the hub does not have yet
+	brakedPrefix = "braked/"   // NODE/HASH: a BrakeRecord
+	offPrefix    = "off/"      // HASH: the brake is switched off for this set
+	unsentPrefix = "untold/"   // VERSION: a NoteBrakedRequest queued for the hub
 	memberPrefix = "reported/" // VERSION/INSTITUTION: a NoteBrakedRequest
 )
 
-// switchRetention is how long the nodes remember that the brake was switched off. It is longer than a node
-// can be down and come back with its data.
+// switchRetention is how long an offPrefix record is kept. It exceeds the longest downtime after
+// which a node can rejoin with its data.
 const switchRetention = 180 * 24 * time.Hour
 
 func (k *Keeper) openRecords(records *shared.Store) (err error) {
@@ -42,25 +42,26 @@ func (k *Keeper) recordID(hash risk.Hash) string {
 // set was braked.
 func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 	if r, ok := k.records.Get(k.recordID(hash)); ok {
-		if record, err := readRecord(r.Value); err == nil {
+		if record, err := decodeRecord(r.Value); err == nil {
 			return record
 		}
 	}
 	return nil
 }
 
-// CorrectFormerSet corrects the former rule set of a batch before the checker gets the batch. The checker
-// compares a new set with the former set. But the node may have braked a rule of the former set, and the
-// new set may have the same mistake in that rule. So the new set is compared with the set whose version of
-// the rule runs at present. If a set becomes active again, it is compared with the same set as the first
-// time.
+// CorrectFormerSet adjusts b.FormerSet, the baseline that the checker compares a new rule set with.
+// It must be called before the checker sees the batch.
+//
+// If the node braked a rule of the former set, the new set may repeat the same mistake, and
+// comparing the two would not reveal it. In that case the baseline stays the older set that the
+// rule was reverted to. A reactivated set keeps the baseline it had the first time.
 func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	if k == nil || len(b.Rules) == 0 {
 		return nil
 	}
 	newSetRecord, formerSetRecord := k.findRecord(sha256.Sum256(b.Rules[0].Text)), k.findRecord(sha256.Sum256(b.FormerSet.Text))
 	switch {
-	case newSetRecord != nil && b.FormerSet.Version == 0: // the hub has gone back to this set
+	case newSetRecord != nil && b.FormerSet.Version == 0: // the hub rolled back to this set
 		b.StopLimit = newSetRecord.MayStop
 	case formerSetRecord != nil:
 		b.StopLimit = max(b.StopLimit, formerSetRecord.MayStop)
@@ -73,18 +74,18 @@ func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
-	force, err := k.state.RulesForce()
+	switches, err := k.state.RulesForce()
 	if err != nil {
 		return fmt.Errorf("brake: %w", err)
 	}
 	b.FormerSet, b.FormerRulesOff = check.RuleSet{Version: version, Text: source}, nil
-	for _, off := range force.Of(sha256.Sum256(source), b.Time) {
+	for _, off := range switches.Of(sha256.Sum256(source), b.Time) {
 		b.FormerRulesOff = append(b.FormerRulesOff, check.RuleOff{Rule: off.Rule, Until: off.Until})
 	}
 	return nil
 }
 
-func readRecord(value string) (*apiv1.BrakeRecord, error) {
+func decodeRecord(value string) (*apiv1.BrakeRecord, error) {
 	record := &apiv1.BrakeRecord{}
 	if err := record.UnmarshalVT([]byte(value)); err != nil {
 		return nil, fmt.Errorf("brake: %w", err)
@@ -92,16 +93,16 @@ func readRecord(value string) (*apiv1.BrakeRecord, error) {
 	return record, nil
 }
 
-func encodeRecord(id string, m interface{ MarshalVT() ([]byte, error) }, ends int64) (shared.Record, error) {
+func encodeRecord(id string, m interface{ MarshalVT() ([]byte, error) }, endsAt int64) (shared.Record, error) {
 	data, err := m.MarshalVT()
 	if err != nil {
 		return shared.Record{}, env.InternalError(err)
 	}
-	return shared.Record{ID: id, Value: string(data), EndsAt: ends}, nil
+	return shared.Record{ID: id, Value: string(data), EndsAt: endsAt}, nil
 }
 
-// applyRecords makes the checker brake the rules that the records name. It is called when another
-// rule set becomes active, and when a record has changed.
+// applyRecords syncs the checker's braked rules with the stored records. It is called when the
+// active rule set or a record changes.
 func (k *Keeper) applyRecords() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -111,7 +112,7 @@ func (k *Keeper) applyRecords() {
 	}
 	if _, off := k.records.Get(offPrefix + watched.hash.String()); off != watched.isOff {
 		next := *watched
-		next.isOff, next.counter = off, brake.NewDayCounter(watched.stopLimit) // the counts start at 0
+		next.isOff, next.counter = off, brake.NewDayCounter(watched.stopLimit) // restart the counts
 		watched = &next
 		k.watched.Store(watched)
 	}
@@ -119,11 +120,11 @@ func (k *Keeper) applyRecords() {
 	case watched.formerVersion == 0:
 		k.record, k.isSaved = nil, true
 	case k.record == nil || string(k.record.RulesHash) != string(watched.hash[:]):
-		if k.record, k.isSaved = k.findRecord(watched.hash), false; k.record != nil { // the set is active again, so the inbox needs an entry again
+		if k.record, k.isSaved = k.findRecord(watched.hash), false; k.record != nil { // reactivated: saveRecord reopens the inbox entry
 			k.record.RulesVersion = watched.version // the same text may have a new version number
 		}
 	}
-	if k.record != nil && (watched.isOff || watched.stopLimit > k.record.MayStop) { // the hub has declared that the set is meant to stop more
+	if k.record != nil && (watched.isOff || watched.stopLimit > k.record.MayStop) { // switched off, or the hub raised the limit
 		k.record, k.isSaved = nil, false
 	}
 	if ids := ruleIDs(k.record); !sameRules(ids, k.checker.BrakedRules()) {
@@ -159,7 +160,7 @@ func (k *Keeper) saveRecord() error {
 	return nil
 }
 
-// publishRecord saves the node's record, and with it a report to the hub and an entry in the inbox.
+// publishRecord saves the node's record, queues a report for the hub and updates the inbox entry.
 func (k *Keeper) publishRecord(record *apiv1.BrakeRecord) error {
 	encoded, err := encodeRecord(k.recordID(risk.Hash(record.RulesHash)), record, 0)
 	if err != nil {
@@ -183,14 +184,13 @@ func (k *Keeper) publishRecord(record *apiv1.BrakeRecord) error {
 	return k.updateEntry(ownEntryID, report, k.Now().UnixMilli(), 0)
 }
 
-// findAllRecords returns the records of all nodes of the institution that have braked rules of a
-// set.
-func (k *Keeper) findAllRecords(hash []byte) (list []*apiv1.BrakeRecord) {
+// findAllRecords returns the BrakeRecords for a rule set from all of the institution's nodes.
+func (k *Keeper) findAllRecords(rulesHash []byte) (list []*apiv1.BrakeRecord) {
 	for r := range k.records.All() {
 		if !strings.HasPrefix(r.ID, brakedPrefix) {
 			continue
 		}
-		if record, err := readRecord(r.Value); err == nil && string(record.RulesHash) == string(hash) {
+		if record, err := decodeRecord(r.Value); err == nil && string(record.RulesHash) == string(rulesHash) {
 			list = append(list, record)
 		}
 	}
@@ -198,9 +198,9 @@ func (k *Keeper) findAllRecords(hash []byte) (list []*apiv1.BrakeRecord) {
 	return list
 }
 
-// union adds the rules of more to list, unless list has them already.
-func union(list, more []string) []string {
-	for _, id := range more {
+// union appends to list the elements of extra that it does not contain yet.
+func union(list, extra []string) []string {
+	for _, id := range extra {
 		if !slices.Contains(list, id) {
 			list = append(list, id)
 		}

@@ -14,46 +14,47 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// GetBrake returns the state of the brake at this node. The brake makes rules that stop too many good
-// payments run as in the rule set before.
+// GetBrake returns the state of the brake at this node. The brake reverts new rules that stop too
+// many legitimate payments.
 func (k *Keeper) GetBrake(context.Context, *apiv1.GetBrakeRequest) (*apiv1.BrakeStatus, error) {
 	watched, now := k.watched.Load(), k.Now().UnixMilli()
-	out := &apiv1.BrakeStatus{RulesVersion: watched.version, State: watched.state(now), NoPayers: k.payers.known.Load().IsEmpty()}
+	resp := &apiv1.BrakeStatus{RulesVersion: watched.version, State: watched.state(now), NoPayers: k.payers.known.Load().IsEmpty()}
 	if watched.formerVersion == 0 {
-		return out, nil
+		return resp, nil
 	}
 	figures := watched.counter.Figures()
-	out.SinceMs, out.UntilMs, out.FormerVersion, out.MayStop = watched.activeSince, watched.firstDayEnd(), watched.formerVersion, watched.stopLimit
-	out.Payments, out.Stopped = figures.Payments, figures.Stopped
+	resp.SinceMs, resp.UntilMs, resp.FormerVersion, resp.MayStop = watched.activeSince, watched.firstDayEnd(), watched.formerVersion, watched.stopLimit
+	resp.Payments, resp.Stopped = figures.Payments, figures.Stopped
 	k.mu.Lock()
-	ownRecord := k.record
+	localRecord := k.record
 	k.mu.Unlock()
-	out.Rules = append(out.Rules, ownRecord.GetRules()...)
+	resp.Rules = append(resp.Rules, localRecord.GetRules()...)
 	for _, r := range figures.ByRule {
-		if !slices.ContainsFunc(out.Rules, func(listed *apiv1.BrakeRule) bool { return listed.Rule == r.Rule }) {
-			out.Rules = append(out.Rules, &apiv1.BrakeRule{Rule: r.Rule, Stopped: r.Stopped})
+		if !slices.ContainsFunc(resp.Rules, func(listed *apiv1.BrakeRule) bool { return listed.Rule == r.Rule }) {
+			resp.Rules = append(resp.Rules, &apiv1.BrakeRule{Rule: r.Rule, Stopped: r.Stopped})
 		}
 	}
 	for _, otherRecord := range k.findAllRecords(watched.hash[:]) {
 		if otherRecord.Node != k.Config.Name {
-			out.OtherNodes = append(out.OtherNodes, &apiv1.BrakedNode{Node: otherRecord.Node, Rules: ruleIDs(otherRecord), AtMs: otherRecord.Rules[len(otherRecord.Rules)-1].BrakedAtMs})
+			resp.OtherNodes = append(resp.OtherNodes, &apiv1.BrakedNode{Node: otherRecord.Node, Rules: ruleIDs(otherRecord), AtMs: otherRecord.Rules[len(otherRecord.Rules)-1].BrakedAtMs})
 		}
 	}
-	return out, nil
+	return resp, nil
 }
 
-// SwitchBrake switches the brake off or on for the active set. The institution's other nodes follow within seconds.
+// SwitchBrake switches the brake off or on for the active rule set. The change reaches the
+// institution's other nodes within seconds.
 func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest) (*apiv1.BrakeStatus, error) {
-	w := k.watched.Load()
+	watched := k.watched.Load()
 	switch {
-	case w.version == 0:
+	case watched.version == 0:
 		return nil, status.Error(codes.FailedPrecondition, "rules_version: no rule set is active")
-	case req.RulesVersion != w.version:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, and not %d; look at the active set, and try again", w.version, req.RulesVersion)
-	case w.formerVersion == 0:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to switch", w.version)
+	case req.RulesVersion != watched.version:
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, and not %d; look at the active set, and try again", watched.version, req.RulesVersion)
+	case watched.formerVersion == 0:
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to switch", watched.version)
 	}
-	record := shared.Record{ID: offPrefix + w.hash.String(), IsRemoved: !req.Off}
+	record := shared.Record{ID: offPrefix + watched.hash.String(), IsRemoved: !req.Off}
 	if req.Off {
 		record.EndsAt = k.Now().Add(switchRetention).UnixMilli()
 	}
@@ -61,11 +62,11 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 		return nil, err
 	}
 	k.applyRecords()
-	k.Log.Info("the brake was switched", "rules_version", w.version, "off", req.Off, "by", k.Caller(ctx).Name)
+	k.Log.Info("the brake was switched", "rules_version", watched.version, "off", req.Off, "by", k.Caller(ctx).Name)
 	return k.GetBrake(ctx, nil)
 }
 
-// Alarm returns an error that names the braked rules of this node, or nil if there are none.
+// Alarm returns an error that lists this node's braked rules, or nil if there are none.
 func (k *Keeper) Alarm() error {
 	if k == nil {
 		return nil
@@ -75,10 +76,10 @@ func (k *Keeper) Alarm() error {
 	if k.record == nil {
 		return nil
 	}
-	return alarmOf(k.record, k.watched.Load().formerVersion)
+	return newAlarm(k.record, k.watched.Load().formerVersion)
 }
 
-func alarmOf(record *apiv1.BrakeRecord, formerVersion uint32) error {
+func newAlarm(record *apiv1.BrakeRecord, formerVersion uint32) error {
 	last := record.Rules[len(record.Rules)-1]
 	return fmt.Errorf("rule set %d has stopped too many good payments here. Since %s these rules run as in rule set %d: %s. See risknet rules brake",
 		record.RulesVersion, time.UnixMilli(last.BrakedAtMs).UTC().Format(time.RFC3339), formerVersion, strings.Join(ruleIDs(record), ", "))

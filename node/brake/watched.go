@@ -10,20 +10,20 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// watchedSet is the active rule set, with the counts of its first day. If another field changes, a
-// new watchedSet replaces it.
+// watchedSet is the active rule set together with the payment counts of its first day. Only the
+// counter is mutable. To change any other field, replace the whole watchedSet.
 type watchedSet struct {
-	version       uint32    // 0 if no rule set runs
-	formerVersion uint32    // version of the set before; 0 if there is no comparison
+	version       uint32    // 0 if no rule set is active
+	formerVersion uint32    // the set to compare with; 0 if none
 	hash          risk.Hash // zero until the state is open
-	activeSince   int64     // in Unix ms; 0 if there is no comparison
+	activeSince   int64     // in Unix ms; 0 if there is no set to compare with
 	stopLimit     uint32    // see StopLimit of check.Batch
 	counter       *brake.DayCounter
 	isOff         bool // the institution has switched the brake off for this set
 }
 
-// next returns the watched set after a batch. running is the program that the checker runs now.
-// next returns w if the rule set is still the same.
+// next returns the watchedSet to use after batch b. running is the checker's current program. If
+// nothing has changed, next returns w itself.
 func (w *watchedSet) next(b *check.Batch, running *rules.Program) *watchedSet {
 	next := &watchedSet{hash: sha256.Sum256(nil)}
 	if running != nil {
@@ -33,7 +33,7 @@ func (w *watchedSet) next(b *check.Batch, running *rules.Program) *watchedSet {
 	switch {
 	case i == 0:
 		next.formerVersion, next.activeSince, next.stopLimit = b.FormerSet.Version, b.ActiveSince, b.StopLimit
-	case i < 0 || next.hash == w.hash: // the newest set does not compile here, so the set before stays active
+	case i < 0 || next.hash == w.hash: // the newest set failed to compile; the old set stays active
 		return w
 	case i+1 < len(b.Rules):
 		next.formerVersion = b.Rules[i+1].Version
@@ -56,7 +56,7 @@ func (w *watchedSet) firstDayEnd() int64 {
 
 func (w *watchedSet) isFirstDay(now int64) bool { return now < w.firstDayEnd() }
 
-// state returns the state for a BrakeStatus.
+// state returns the value of BrakeStatus.State.
 func (w *watchedSet) state(now int64) string {
 	switch {
 	case w.formerVersion == 0:
