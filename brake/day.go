@@ -8,53 +8,54 @@ import (
 	"sync/atomic"
 )
 
-// DayCounter counts the payments of known payers, who have paid before, on the first day of a rule
-// set. Any number of goroutines can use it. A payment that passes costs one atomic addition.
+// DayCounter counts the payments of known payers on the first day of a rule set, and detects rules
+// that stop too many of them. Such rules are "blamed". A DayCounter is safe for concurrent use. A
+// payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 
-	mu              sync.Mutex
-	bets            bets
-	seenPayers      *Payers // payers with a stopped payment; each counts once
-	countedStops    []stop  // the latest stops that count as evidence
-	passedBefore    uint64  // value of passedPayments at the last of these stops
-	excusedPayments uint64  // payments that blamed rules have stopped since then; they count as passed
+	mu               sync.Mutex
+	bets             bets
+	seenPayers       *Payers // payers with a stopped payment; each counts once
+	countedStops     []stop  // recent stops that count as evidence
+	passedAtLastStop uint64  // passedPayments at the last counted stop
+	excusedPayments  uint64  // stopped by blamed rules since then; treated as passed
 
 	blamed          []string
-	stoppedPayments uint64            // payments that were stopped
-	stoppedPayers   uint64            // number of payers with a stopped payment
-	byRule          map[string]uint64 // number of payers for each rule
+	stoppedPayments uint64
+	stoppedPayers   uint64
+	byRule          map[string]uint64 // stopped payers per rule
 }
 
 // stop is a stopped payment that counts as evidence.
 type stop struct {
-	passedPayments uint64 // payments that have passed since the previous stop
+	passedPayments uint64 // since the previous stop
 	payee          uint64
 	rules          []string
 }
 
 const (
-	// stoppedPlaces is the size of the table of stopped payers.
-	stoppedPlaces = 1 << 17
+	seenPayersCapacity = 1 << 17
 
-	// maxCounted is the number of stops that are kept to find the harmful rules. For a set that stops
-	// 1.5 times its bound, a few hundred are enough.
-	maxCounted = 1 << 13
+	// maxCountedStops is the number of stops kept for finding the harmful rules. A few hundred
+	// suffice for a set that stops 1.5 times its limit.
+	maxCountedStops = 1 << 13
 )
 
-// NewDayCounter returns the counts for a new rule set. StopLimit is its bound: the share of all
-// payments, in millionths, that the set is allowed to stop in addition to those that the former set
-// stops. A bound below 100 counts as 100.
-func NewDayCounter(stopLimit uint32) *DayCounter { return newDay(stopLimit, stoppedPlaces) }
+// NewDayCounter returns a counter for a new rule set. stopLimit is the share of all payments, in
+// millionths, that the set may stop beyond those stopped by the previous set. Values below 100 are
+// treated as 100.
+func NewDayCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, seenPayersCapacity) }
 
-func newDay(stopLimit uint32, places int) *DayCounter {
-	return &DayCounter{bets: newBets(stopLimit), seenPayers: NewPayers(places), byRule: map[string]uint64{}}
+func newDayCounter(stopLimit uint32, capacity int) *DayCounter {
+	return &DayCounter{bets: newBets(stopLimit), seenPayers: NewPayers(capacity), byRule: map[string]uint64{}}
 }
 
-// Add counts one payment of a known payer. The payee is 0 if the payment names none. Stops are the
-// rules that stop the payment although the former set lets it pass. If the set clearly exceeds its
-// bound, Add returns the rules that cause it, each of them only once. The caller must let them run
-// as in the former set from then on.
+// Add counts one payment of a known payer. payee is 0 if the payment has no payee. stops lists the
+// rules that stop the payment although the previous set would pass it.
+//
+// If the set clearly exceeds its limit, Add returns the rules responsible. Each rule is returned
+// only once. The caller must then revert these rules to their previous version.
 func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) {
 	if len(stops) == 0 {
 		d.passedPayments.Add(1)
@@ -62,8 +63,8 @@ func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) 
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.isBlamed(stops) {
-		return nil // the payment was checked before the rules were braked
+	if d.allBlamed(stops) {
+		return nil // checked before the rules were reverted
 	}
 	d.stoppedPayments++
 	if !d.seenPayers.add(payer) {
@@ -77,40 +78,39 @@ func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) 
 		return nil
 	}
 	passed := d.passedPayments.Load()
-	newStop := stop{passedPayments: passed - d.passedBefore + d.excusedPayments, payee: payee, rules: slices.Clone(stops)}
-	d.passedBefore, d.excusedPayments = passed, 0
-	if d.count(newStop) < requiredGrowth || len(d.countedStops) < minPayees {
+	s := stop{passedPayments: passed - d.passedAtLastStop + d.excusedPayments, payee: payee, rules: slices.Clone(stops)}
+	d.passedAtLastStop, d.excusedPayments = passed, 0
+	if d.addEvidence(s) < requiredGrowth || len(d.countedStops) < minPayees {
 		return nil
 	}
 	return d.blame()
 }
 
-// isBlamed reports whether all of these rules were blamed before.
-func (d *DayCounter) isBlamed(rules []string) bool {
+// allBlamed reports whether every rule in rules has already been blamed.
+func (d *DayCounter) allBlamed(rules []string) bool {
 	return !slices.ContainsFunc(rules, func(rule string) bool { return !slices.Contains(d.blamed, rule) })
 }
 
-// canCount reports whether a stop with this payee counts as evidence. It does not if one of the
-// last stops has the same payee.
+// canCount reports whether a stop with this payee counts as evidence. A payee counts only once in
+// any minPayees consecutive stops.
 func (d *DayCounter) canCount(payee uint64) bool {
 	latestStops := d.countedStops[max(0, len(d.countedStops)-minPayees+1):]
 	return payee == 0 || !slices.ContainsFunc(latestStops, func(s stop) bool { return s.payee == payee })
 }
 
-// count adds a stop to the evidence, and returns how much the capital of the bets has grown; see
-// evidence.go.
-func (d *DayCounter) count(newStop stop) (growth float64) {
-	if len(d.countedStops) == 2*maxCounted {
-		d.countedStops = slices.Clone(d.countedStops[maxCounted:])
+// addEvidence records a stop and returns the strength of the evidence so far; see evidence.go.
+func (d *DayCounter) addEvidence(s stop) (growth float64) {
+	if len(d.countedStops) == 2*maxCountedStops {
+		d.countedStops = slices.Clone(d.countedStops[maxCountedStops:])
 	}
-	d.countedStops = append(d.countedStops, newStop)
-	return d.bets.addStop(newStop.passedPayments, d.passedBefore+d.stoppedPayments)
+	d.countedStops = append(d.countedStops, s)
+	return d.bets.addStop(s.passedPayments, d.passedAtLastStop+d.stoppedPayments)
 }
 
-// blame finds the rules that cause the harm. Then it counts again as if they had never stopped a
-// payment.
+// blame identifies and returns the harmful rules. It then recomputes the evidence as if these rules
+// had never stopped a payment.
 func (d *DayCounter) blame() []string {
-	harmfulStops := d.countedStops[d.findStart():]
+	harmfulStops := d.countedStops[d.findHarmStart():]
 	payments := uint64(len(harmfulStops))
 	for _, s := range harmfulStops[1:] {
 		payments += s.passedPayments
@@ -120,7 +120,7 @@ func (d *DayCounter) blame() []string {
 		var remaining uint64
 		stopsByRule := map[string]uint64{}
 		for _, s := range harmfulStops {
-			if d.isBlamed(s.rules) {
+			if d.allBlamed(s.rules) {
 				continue
 			}
 			remaining++
@@ -130,7 +130,7 @@ func (d *DayCounter) blame() []string {
 				}
 			}
 		}
-		if remaining == 0 || len(d.blamed) > blamedBefore && d.bets.growthOf(remaining, payments) < requiredForFurtherRule {
+		if remaining == 0 || len(d.blamed) > blamedBefore && d.bets.maxGrowth(remaining, payments) < extraRuleGrowth {
 			break
 		}
 		d.blamed = append(d.blamed, sortByStops(stopsByRule)[0].Rule)
@@ -139,24 +139,24 @@ func (d *DayCounter) blame() []string {
 	return slices.Clone(d.blamed[blamedBefore:])
 }
 
-// findStart returns the index of the stop from which on the evidence against the bound is
-// strongest. The harm has probably begun there.
-func (d *DayCounter) findStart() (first int) {
-	highest := 0.0
+// findHarmStart estimates the index in countedStops at which the harm began. It picks the suffix
+// with the strongest evidence that the limit is exceeded.
+func (d *DayCounter) findHarmStart() (first int) {
+	maxSum := 0.0
 	for _, b := range d.bets {
 		sum := 0.0
 		for i, s := range slices.Backward(d.countedStops) {
-			if sum += b.stop; sum > highest {
-				highest, first = sum, i
+			if sum += b.logStop; sum > maxSum {
+				maxSum, first = sum, i
 			}
-			sum += b.pass * float64(s.passedPayments)
+			sum += b.logPass * float64(s.passedPayments)
 		}
 	}
 	return first
 }
 
-// recount counts the kept stops again without the blamed rules. The payments that these rules have
-// stopped count as passed.
+// recount rebuilds the evidence from countedStops, treating payments stopped only by blamed rules
+// as passed.
 func (d *DayCounter) recount() {
 	oldStops := d.countedStops
 	d.countedStops = nil
@@ -165,23 +165,23 @@ func (d *DayCounter) recount() {
 	}
 	for _, s := range oldStops {
 		s.passedPayments += d.excusedPayments
-		if d.isBlamed(s.rules) || !d.canCount(s.payee) {
+		if d.allBlamed(s.rules) || !d.canCount(s.payee) {
 			d.excusedPayments = s.passedPayments + 1
 			continue
 		}
 		d.excusedPayments = 0
-		d.count(s)
+		d.addEvidence(s)
 	}
 }
 
-// Figures has the counts of a day.
+// Figures is a snapshot of a [DayCounter].
 type Figures struct {
 	Payments uint64 // payments of known payers
-	Stopped  uint64 // payers with a payment that the set has stopped and the former set lets pass
+	Stopped  uint64 // payers stopped by the new set but not by the previous set
 	ByRule   []RuleStops
 }
 
-// RuleStops has the number of payers with a payment that a rule has stopped.
+// RuleStops is the number of payers stopped by a rule.
 type RuleStops struct {
 	Rule    string
 	Stopped uint64
@@ -198,12 +198,11 @@ func (d *DayCounter) Figures() Figures {
 	}
 }
 
-// sortByStops returns the rules, the one with the most stops first.
 func sortByStops(stopsByRule map[string]uint64) []RuleStops {
-	all := make([]RuleStops, 0, len(stopsByRule))
+	sorted := make([]RuleStops, 0, len(stopsByRule))
 	for _, rule := range slices.Sorted(maps.Keys(stopsByRule)) {
-		all = append(all, RuleStops{Rule: rule, Stopped: stopsByRule[rule]})
+		sorted = append(sorted, RuleStops{Rule: rule, Stopped: stopsByRule[rule]})
 	}
-	slices.SortStableFunc(all, func(a, b RuleStops) int { return cmp.Compare(b.Stopped, a.Stopped) })
-	return all
+	slices.SortStableFunc(sorted, func(a, b RuleStops) int { return cmp.Compare(b.Stopped, a.Stopped) })
+	return sorted
 }

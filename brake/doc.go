@@ -1,10 +1,13 @@
-// Package brake finds rules that stop too many payments on the first day of a rule set. Each set
-// has a bound: the share of all payments that it is allowed to stop in addition to those that the
-// former set stops. The package counts payments, notices when the set clearly exceeds its bound,
-// and names the rules that cause this. The node then brakes these rules: they run as in the former
-// set.
+// Package brake finds rules that stop too many payments on the first day of a rule set.
 //
-// It counts only payments of known payers, whose payments the node had let through before the set
-// came into force (see [Payers]). So nobody can trip the brake with invented accounts or devices.
-// [DayCounter] has the counts of one day. It needs no clock, and neither reads nor writes files.
+// Each rule set has a bound: the share of all payments that it may stop beyond those stopped by the
+// previous set. The package counts payments, detects when the set clearly exceeds its bound, and
+// identifies the rules responsible. The node then "brakes" these rules by reverting them to their
+// previous version.
+//
+// Only payments of known payers are counted (see [Payers]). A payer is known if the node allowed a
+// payment from that payer before the set became active. This keeps attackers from tripping the
+// brake with invented accounts or devices.
+//
+// [DayCounter] holds the counts of one day. It uses no clock and does no I/O.
 package brake

@@ -2,91 +2,90 @@ package brake
 
 import "math"
 
-// The evidence against a rule set is the capital of a gambler who bets that the set exceeds its
-// bound. Let p0 be the bound, and p1 a higher share. Each stopped payment multiplies the capital by
-// p1/p0, and each payment that passes by (1-p1)/(1-p0). If the set keeps to its bound, the expected
-// capital does not grow. So the probability that it ever grows to 100,000 times the stake is at
-// most 1 in 100,000 (Ville's inequality), however often one looks.
+// This file implements a sequential test of whether a rule set stops a larger share of payments
+// than its bound allows. The evidence is modeled as the capital of a gambler who bets that it does.
 //
-// With each payment, a new bet starts with a part of the stake. So a rule that is harmful only at
-// night is found as quickly as one that is harmful from the morning on. All parts together are at
-// most the whole stake, so the probability stays the same.
+// Let p0 be the bound and p1 a higher share. Each stopped payment multiplies the capital by p1/p0,
+// and each passed payment by (1-p1)/(1-p0). If the set stays within its bound, the expected capital
+// does not grow. By Ville's inequality, the probability that the capital ever reaches 100,000 times
+// the stake is then at most 1 in 100,000, no matter how often it is checked.
 //
-// A single payee that is rightly stopped must not trip the brake, however many payments it gets. So
-// only one of ten consecutive stops can have the same payee. Among n stops, at least 0.9(n-1) then
-// have other payees. With r = p1/p0, a bet on these stops alone would grow by at least
-// r^(0.9(n-1)). So each stop multiplies the capital only by r^0.9, and the stake is divided by
-// r^0.9 at the start. The capital is then never larger than that of a bet on the other payees.
+// Each payment starts a new bet with a fraction of the stake. So a rule that is harmful only at
+// night is found as quickly as a rule that is harmful all day. The fractions sum to at most 1, so
+// the probability above still holds.
+//
+// A single payee whose payments are rightly stopped must not trip the brake. So a payee counts only
+// once in any ten consecutive stops. Among n stops, at least 0.9(n-1) then involve other payees.
+// With r = p1/p0, a bet on those stops alone would grow by at least r^(0.9(n-1)). Each stop
+// therefore multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9. This
+// keeps the capital at or below the capital of a bet on the other payees alone.
 
 const (
-	// requiredGrowth is how many times the capital must grow until the brake trips. If the sets keep
-	// to their bounds, this happens to less than one node in 100,000 in a day.
+	// requiredGrowth is the factor by which the capital must grow to trip the brake. It limits
+	// false alarms to less than one per 100,000 nodes per day.
 	requiredGrowth = 100_000
 
-	// requiredForFurtherRule is the growth that is enough to blame a further rule, once the brake
-	// has tripped.
-	requiredForFurtherRule = 1_000
+	// extraRuleGrowth is the growth needed to blame an additional rule once the brake has tripped.
+	extraRuleGrowth = 1_000
 
-	// minPayees is the number of consecutive stops that must have different payees. The brake needs at
-	// least so many stops.
+	// minPayees is the number of consecutive stops that must have distinct payees. It is also the
+	// minimum number of stops that can trip the brake.
 	minPayees = 10
 
-	// minBound is the smallest bound, as a share. With a smaller one, a few stops in a day would trip
+	// minBound is the smallest supported bound. With a smaller bound, a few stops a day would trip
 	// the brake.
 	minBound = 0.0001
 )
 
-// oddsFactors has the shares for the bets, as multiples of the odds of the bound. For a bound of
-// 1%, the shares are 1.5%, 2%, 3.9%, 11%, 50% and 99%.
+// oddsFactors defines p1 for each bet, as a multiple of the odds of p0. For a bound of 1%, p1 is
+// 1.5%, 2%, 3.9%, 11%, 50% and 99%.
 var oddsFactors = [...]float64{1.5, 2, 4, 12, 100, 10_000}
 
-// bet is the bet that the set stops one certain share of the payments.
+// bet is the bet on one value of p1.
 type bet struct {
-	stop, pass float64 // logarithms of the factors for a stopped payment, and for one that passes
-	stake      float64
-	capital    float64
+	logStop, logPass float64 // log of the factor per stopped and per passed payment
+	stake            float64
+	capital          float64
 }
 
-// bets has one bet for each of oddsFactors.
 type bets [len(oddsFactors)]bet
 
-func newBets(stopLimit uint32) (all bets) {
+func newBets(stopLimit uint32) (result bets) {
 	p0 := min(max(float64(stopLimit)/1e6, minBound), 1-1e-6)
 	for i, factor := range oddsFactors {
 		odds := factor * p0 / (1 - p0)
 		p1 := odds / (1 + odds)
-		all[i].stop = math.Log(p1/p0) * (1 - 1./minPayees)
-		all[i].pass = math.Log((1 - p1) / (1 - p0))
-		all[i].stake = math.Exp(-all[i].stop) / float64(len(all))
+		result[i].logStop = math.Log(p1/p0) * (1 - 1./minPayees)
+		result[i].logPass = math.Log((1 - p1) / (1 - p0))
+		result[i].stake = math.Exp(-result[i].logStop) / float64(len(result))
 	}
-	return all
+	return result
 }
 
-// addStop counts payments that have passed, and then a stopped one. The argument payments is the
-// number of all payments of the day, with the stopped one. It returns how many times the capital
-// has grown.
-func (b *bets) addStop(passed, payments uint64) (growth float64) {
-	// A new bet starts at each payment. The parts of the stake add up to 0.79. All payments since the
-	// last stop get the part of the last one, which is the smallest.
-	paymentNumber := float64(payments) + 3
+// addStop records a run of passed payments followed by one stopped payment, and returns the total
+// growth of the capital. totalPayments is the day's count so far, including the stopped payment.
+func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
+	// Each payment starts a new bet, with stake fractions that sum to 0.79. All payments since the
+	// last stop use the fraction of the latest payment, which is the smallest.
+	paymentNumber := float64(totalPayments) + 3
 	stakePart := 1 / (paymentNumber * math.Log(paymentNumber) * math.Log(paymentNumber))
 	for i := range b {
 		b := &b[i]
-		// Stakes of payments that passed: f + f² + … + f^passed for the factor f.
-		keptCapital := math.Exp(b.pass * float64(passed))
-		newStakes := (1 - keptCapital) / math.Expm1(-b.pass)
-		b.capital = (b.capital*keptCapital + b.stake*stakePart*(newStakes+1)) * math.Exp(b.stop)
+		// newStakes is f + f² + … + f^passed, where f is the factor per passed payment.
+		decay := math.Exp(b.logPass * float64(passed))
+		newStakes := (1 - decay) / math.Expm1(-b.logPass)
+		b.capital = (b.capital*decay + b.stake*stakePart*(newStakes+1)) * math.Exp(b.logStop)
 		growth += b.capital
 	}
 	return growth
 }
 
-// growthOf returns the growth for so many stops among so many payments, if the bet starts with the
-// first one.
-func (b *bets) growthOf(stopped, payments uint64) float64 {
-	highest := math.Inf(-1)
+// maxGrowth returns the growth of the best bet over a sequence of payments, of which stopped were
+// stopped.
+func (b *bets) maxGrowth(stopped, payments uint64) float64 {
+	maxLog := math.Inf(-1)
 	for i := range b {
-		highest = max(highest, b[i].stop*float64(stopped)+b[i].pass*float64(payments-stopped))
+		maxLog = max(maxLog, b[i].logStop*float64(stopped)+b[i].logPass*float64(payments-stopped))
 	}
-	return math.Exp(highest)
+	return math.Exp(maxLog)
 }

@@ -8,11 +8,12 @@ import (
 	"testing"
 )
 
-// harmlessDay is a day on which the set keeps to its bound.
+// harmlessDay describes a day on which a rule set stays within its bound, the share of payments
+// that it may stop.
 type harmlessDay struct {
 	name          string
-	shareOfBound  func(hour float64) float64 // part of the bound that is used, at most 1
-	merchantShare float64                    // share of all payments to one merchant that is rightly stopped
+	shareOfBound  func(hour float64) float64 // fraction of the bound in use, at most 1
+	merchantShare float64                    // share of payments to one rightly blocked merchant
 }
 
 var harmlessDays = []harmlessDay{
@@ -32,34 +33,34 @@ var harmlessDays = []harmlessDay{
 	{name: "half of the bound, and a merchant with 30% from noon", shareOfBound: func(float64) float64 { return 0.5 }, merchantShare: 0.3},
 }
 
-// tripsBrake simulates the day and reports whether the brake has tripped. To save time, it draws
-// the distance to the next payment that may be stopped, and counts all payments before it at once.
-func (g harmlessDay) tripsBrake(r *rand.Rand, stopLimit uint32, payments float64) bool {
-	day := newTestDay(stopLimit)
+// tripsBrake simulates the day and reports whether the brake tripped. For speed, it samples the gap
+// to the next candidate stop and counts the payments in between in one step.
+func (d harmlessDay) tripsBrake(rng *rand.Rand, stopLimit uint32, payments float64) bool {
+	counter := newTestDay(stopLimit)
 	bound := float64(stopLimit) / 1e6
-	stopShare := bound + g.merchantShare
+	stopShare := bound + d.merchantShare
 	for paymentNumber := 0.0; ; {
-		skipped := math.Floor(math.Log(1-r.Float64()) / math.Log1p(-stopShare))
+		skipped := math.Floor(math.Log(1-rng.Float64()) / math.Log1p(-stopShare))
 		paymentNumber += skipped + 1
 		if paymentNumber > payments {
 			return false
 		}
-		day.addPassed(uint64(skipped))
-		payee, rule := r.Uint64(), "new-rule"
-		if r.Float64()*stopShare < g.merchantShare {
+		counter.addPassed(uint64(skipped))
+		payee, rule := rng.Uint64(), "new-rule"
+		if rng.Float64()*stopShare < d.merchantShare {
 			payee, rule = 1, "merchant-rule"
-		} else if r.Float64() >= g.shareOfBound(24*paymentNumber/payments) {
-			day.addPassed(1)
+		} else if rng.Float64() >= d.shareOfBound(24*paymentNumber/payments) {
+			counter.addPassed(1)
 			continue
 		}
-		if day.Add(r.Uint64(), payee, []string{rule}) != nil {
+		if counter.Add(rng.Uint64(), payee, []string{rule}) != nil {
 			return true
 		}
 	}
 }
 
-// RISKNET_BRAKE_PAYMENTS=4320000 simulates nodes with 50 payments a second, in ten minutes of one
-// core. It needs the flag -timeout 1h. None of the 10,000 days had a false brake.
+// To simulate 50 payments a second, run with RISKNET_BRAKE_PAYMENTS=4320000 and -timeout 1h. That
+// takes ten minutes on one core, and produced no false alarm in 10,000 days.
 func TestSetWithinItsBoundIsNotBraked(t *testing.T) {
 	const days = 10_000
 	payments := 10_000.0
@@ -81,6 +82,6 @@ func TestSetWithinItsBoundIsNotBraked(t *testing.T) {
 	}
 	t.Logf("%d false brakes on %d days of %.0f payments", braked, days, payments)
 	if braked > 1 {
-		t.Errorf("%d false brakes on %d days; at most 1", braked, days)
+		t.Errorf("got %d false alarms in %d days, want at most 1", braked, days)
 	}
 }

@@ -11,47 +11,47 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Payers is a set of payers in a table of fixed size. If the bucket of a new payer is full, the
-// payer replaces another one. About one in 300 million payers that were never added seems to be in
-// the set. Any number of goroutines can use it without locks.
+// Payers is an approximate set of payers, stored in a fixed-size hash table. Adding a payer to a
+// full bucket evicts another payer. The false positive rate is about 1 in 300 million. Payers is
+// lock-free and safe for concurrent use.
 type Payers struct {
-	marks []uint32 // a mark of 4 bytes for each payer, in buckets; 0 is a free place
+	fingerprints []uint32 // one slot per payer; 0 means empty
 }
 
 const (
-	perBucket = 16 // 16 marks fill a cache line
+	bucketSize = 16 // 16 slots fill a cache line
 
-	// maxPlaces limits the memory that is allocated for a damaged file.
-	maxPlaces = 1 << 26
+	// maxSlots limits the memory allocated for a corrupt file.
+	maxSlots = 1 << 26
 
 	payersFormat = "payers 1"
 )
 
-// NewPayers returns an empty table with at least so many places. Each takes four bytes.
-func NewPayers(places int) *Payers {
-	buckets := (min(max(places, 1), maxPlaces) + perBucket - 1) / perBucket
-	return &Payers{marks: make([]uint32, buckets*perBucket)}
+// NewPayers returns an empty table with at least the given number of slots. Each slot takes four
+// bytes.
+func NewPayers(slots int) *Payers {
+	buckets := (min(max(slots, 1), maxSlots) + bucketSize - 1) / bucketSize
+	return &Payers{fingerprints: make([]uint32, buckets*bucketSize)}
 }
 
-// KeyOf returns the key of a payer or payee. It stays the same until the network changes its token
-// key.
+// KeyOf returns the table key for a token, the keyed hash of a payer's or payee's identifier. The
+// result is stable until the network rotates its token key.
 func KeyOf(kind risk.Kind, token *risk.Token) uint64 {
 	return mixBits(binary.LittleEndian.Uint64(token[:8]) + uint64(kind))
 }
 
-// mixBits distributes the bits of a key. It is the last step of SplitMix64.
+// mixBits is the finalizer of SplitMix64.
 func mixBits(key uint64) uint64 {
 	key = (key ^ key>>30) * 0xbf58476d1ce4e5b9
 	key = (key ^ key>>27) * 0x94d049bb133111eb
 	return key ^ key>>31
 }
 
-// locate returns the bucket and the mark of a key.
-func (p *Payers) locate(key uint64) (bucket []uint32, mark uint32) {
+func (p *Payers) locate(key uint64) (bucket []uint32, fingerprint uint32) {
 	key = mixBits(key)
-	buckets := uint64(len(p.marks) / perBucket)
-	first := (key >> 32) * buckets >> 32 * perBucket
-	return p.marks[first : first+perBucket], max(uint32(key), 1)
+	buckets := uint64(len(p.fingerprints) / bucketSize)
+	first := (key >> 32) * buckets >> 32 * bucketSize
+	return p.fingerprints[first : first+bucketSize], max(uint32(key), 1)
 }
 
 // Add adds a payer.
@@ -59,48 +59,49 @@ func (p *Payers) Add(key uint64) { p.add(key) }
 
 // add adds a payer, and reports whether it is new.
 func (p *Payers) add(key uint64) bool {
-	return addMark(p.locate(key))
+	return addFingerprint(p.locate(key))
 }
 
-func addMark(bucket []uint32, mark uint32) bool {
+func addFingerprint(bucket []uint32, fingerprint uint32) bool {
 	for i := range bucket {
-		if atomic.LoadUint32(&bucket[i]) == 0 && atomic.CompareAndSwapUint32(&bucket[i], 0, mark) {
+		if atomic.LoadUint32(&bucket[i]) == 0 && atomic.CompareAndSwapUint32(&bucket[i], 0, fingerprint) {
 			return true
 		}
-		if atomic.LoadUint32(&bucket[i]) == mark {
+		if atomic.LoadUint32(&bucket[i]) == fingerprint {
 			return false
 		}
 	}
-	atomic.StoreUint32(&bucket[mark%perBucket], mark)
+	atomic.StoreUint32(&bucket[fingerprint%bucketSize], fingerprint)
 	return true
 }
 
-// Has reports whether the table still has a payer.
+// Has reports whether the table contains a payer.
 func (p *Payers) Has(key uint64) bool {
-	bucket, mark := p.locate(key)
+	bucket, fingerprint := p.locate(key)
 	for i := range bucket {
-		if atomic.LoadUint32(&bucket[i]) == mark {
+		if atomic.LoadUint32(&bucket[i]) == fingerprint {
 			return true
 		}
 	}
 	return false
 }
 
-// Places returns the number of places in the table.
-func (p *Payers) Places() int { return len(p.marks) }
+// Places returns the number of slots in the table.
+func (p *Payers) Places() int { return len(p.fingerprints) }
 
-// Forget removes the payers of one part of the table, which is divided into equal parts.
+// Forget divides the table into the given number of equal parts and clears the part with index
+// part.
 func (p *Payers) Forget(part, parts int) {
-	buckets := len(p.marks) / perBucket
-	for i := buckets * part / parts * perBucket; i < buckets*(part+1)/parts*perBucket; i++ {
-		atomic.StoreUint32(&p.marks[i], 0)
+	buckets := len(p.fingerprints) / bucketSize
+	for i := buckets * part / parts * bucketSize; i < buckets*(part+1)/parts*bucketSize; i++ {
+		atomic.StoreUint32(&p.fingerprints[i], 0)
 	}
 }
 
-// IsEmpty reports whether the table has no payer.
+// IsEmpty reports whether the table is empty.
 func (p *Payers) IsEmpty() bool {
-	for i := range p.marks {
-		if atomic.LoadUint32(&p.marks[i]) != 0 {
+	for i := range p.fingerprints {
+		if atomic.LoadUint32(&p.fingerprints[i]) != 0 {
 			return false
 		}
 	}
@@ -109,81 +110,81 @@ func (p *Payers) IsEmpty() bool {
 
 // Merge adds the payers of another table. It does nothing if the tables have different sizes.
 func (p *Payers) Merge(other *Payers) {
-	if len(p.marks) != len(other.marks) {
+	if len(p.fingerprints) != len(other.fingerprints) {
 		return
 	}
-	for i := range other.marks {
-		if mark := atomic.LoadUint32(&other.marks[i]); mark != 0 {
-			first := i / perBucket * perBucket
-			addMark(p.marks[first:first+perBucket], mark)
+	for i := range other.fingerprints {
+		if fingerprint := atomic.LoadUint32(&other.fingerprints[i]); fingerprint != 0 {
+			first := i / bucketSize * bucketSize
+			addFingerprint(p.fingerprints[first:first+bucketSize], fingerprint)
 		}
 	}
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// WriteTo writes the table and a checksum. Payers can be added meanwhile.
+// WriteTo writes the table and a checksum. It may run concurrently with Add.
 func (p *Payers) WriteTo(w io.Writer) (written int64, err error) {
 	sum := crc32.New(castagnoli)
-	write := func(part []byte) {
+	write := func(buf []byte) {
 		if err == nil {
 			var n int
-			n, err = w.Write(part)
+			n, err = w.Write(buf)
 			written += int64(n)
 		}
 	}
-	write(binary.LittleEndian.AppendUint32([]byte(payersFormat), uint32(len(p.marks))))
-	part := make([]byte, 0, 4*chunk)
-	for first := 0; first < len(p.marks); first += chunk {
-		part = part[:0]
-		for i := first; i < min(first+chunk, len(p.marks)); i++ {
-			part = binary.LittleEndian.AppendUint32(part, atomic.LoadUint32(&p.marks[i]))
+	write(binary.LittleEndian.AppendUint32([]byte(payersFormat), uint32(len(p.fingerprints))))
+	buf := make([]byte, 0, 4*chunkSlots)
+	for first := 0; first < len(p.fingerprints); first += chunkSlots {
+		buf = buf[:0]
+		for i := first; i < min(first+chunkSlots, len(p.fingerprints)); i++ {
+			buf = binary.LittleEndian.AppendUint32(buf, atomic.LoadUint32(&p.fingerprints[i]))
 		}
-		_, _ = sum.Write(part)
-		write(part)
+		_, _ = sum.Write(buf)
+		write(buf)
 	}
 	write(binary.LittleEndian.AppendUint32(nil, sum.Sum32()))
 	return written, err
 }
 
-// chunk is the number of marks that are read or written at once. So a damaged file cannot make
-// ReadPayers allocate more memory than the file has bytes.
-const chunk = 1 << 14
+// chunkSlots is the number of slots read or written at a time. Reading in chunks keeps a corrupt
+// header from causing a huge allocation.
+const chunkSlots = 1 << 14
 
-// ReadPayers reads a table that [Payers.WriteTo] has written. It reads no more bytes than that.
+// ReadPayers reads a table written by [Payers.WriteTo]. It does not read past the end of the table.
 func ReadPayers(r io.Reader) (*Payers, error) {
-	head := make([]byte, len(payersFormat)+4)
-	if err := readFull(r, head); err != nil {
+	header := make([]byte, len(payersFormat)+4)
+	if err := readFull(r, header); err != nil {
 		return nil, err
 	}
-	places := binary.LittleEndian.Uint32(head[len(payersFormat):])
-	if string(head[:len(payersFormat)]) != payersFormat || places == 0 || places > maxPlaces || places%perBucket != 0 {
+	slots := binary.LittleEndian.Uint32(header[len(payersFormat):])
+	if string(header[:len(payersFormat)]) != payersFormat || slots == 0 || slots > maxSlots || slots%bucketSize != 0 {
 		return nil, errors.New("this is not a table of known payers, or it is from a newer version")
 	}
 	sum := crc32.New(castagnoli)
-	part := make([]byte, 4*min(chunk, int(places)))
-	marks := make([]uint32, 0, min(chunk, int(places)))
-	for len(marks) < int(places) {
-		part = part[:4*min(chunk, int(places)-len(marks))]
-		if err := readFull(r, part); err != nil {
+	buf := make([]byte, 4*min(chunkSlots, int(slots)))
+	fingerprints := make([]uint32, 0, min(chunkSlots, int(slots)))
+	for len(fingerprints) < int(slots) {
+		buf = buf[:4*min(chunkSlots, int(slots)-len(fingerprints))]
+		if err := readFull(r, buf); err != nil {
 			return nil, err
 		}
-		_, _ = sum.Write(part)
-		for i := 0; i < len(part); i += 4 {
-			marks = append(marks, binary.LittleEndian.Uint32(part[i:]))
+		_, _ = sum.Write(buf)
+		for i := 0; i < len(buf); i += 4 {
+			fingerprints = append(fingerprints, binary.LittleEndian.Uint32(buf[i:]))
 		}
 	}
-	if err := readFull(r, head[:4]); err != nil {
+	if err := readFull(r, header[:4]); err != nil {
 		return nil, err
 	}
-	if binary.LittleEndian.Uint32(head) != sum.Sum32() {
+	if binary.LittleEndian.Uint32(header) != sum.Sum32() {
 		return nil, errors.New("the table of known payers is damaged: its checksum is wrong")
 	}
-	return &Payers{marks: marks}, nil
+	return &Payers{fingerprints: fingerprints}, nil
 }
 
-func readFull(r io.Reader, into []byte) error {
-	_, err := io.ReadFull(r, into)
+func readFull(r io.Reader, buf []byte) error {
+	_, err := io.ReadFull(r, buf)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("the table of known payers is cut off")
 	}

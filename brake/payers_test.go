@@ -20,15 +20,15 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 		}
 		return n
 	}
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for part := range uint64(4) {
-		all.Go(func() {
+		wg.Go(func() {
 			for key := range uint64(1 << 13) {
 				payers.Add(part<<13 + key)
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	if n := countKnown(0, 1<<15); n < 1<<15*99/100 {
 		t.Errorf("%d of %d payers are known in a table with twice as many places", n, 1<<15)
 	}
@@ -55,7 +55,7 @@ func TestMergeAndForget(t *testing.T) {
 		[]*Payers{known, other}[key%2].Add(key)
 	}
 	known.Merge(other)
-	known.Merge(NewPayers(2000)) // of another size
+	known.Merge(NewPayers(2000)) // ignored: different size
 	for key := range uint64(200) {
 		if !known.Has(key) {
 			t.Errorf("payer %d is not known", key)
@@ -79,7 +79,7 @@ func TestKeyDependsOnKindAndToken(t *testing.T) {
 	if len(slices.Compact(keys)) != 3 {
 		t.Errorf("%x: keys of different payers are the same", keys)
 	}
-	// Tables on disk have these keys.
+	// Keys are persisted, so they must never change.
 	if key := KeyOf(risk.KindCard, &token); key != 0xc191bc828f32fc57 {
 		t.Errorf("the key of a card is now %#x", key)
 	}
@@ -95,17 +95,17 @@ func encodePayers(t testing.TB, payers *Payers) []byte {
 }
 
 func TestReadPayersReturnsTheWrittenTable(t *testing.T) {
-	for _, places := range []int{1, 16, 1000, 3 * chunk} {
-		payers := NewPayers(places)
-		for key := range uint64(places) {
+	for _, slots := range []int{1, 16, 1000, 3 * chunkSlots} {
+		payers := NewPayers(slots)
+		for key := range uint64(slots) {
 			payers.Add(key)
 		}
-		read, err := ReadPayers(bytes.NewReader(encodePayers(t, payers)))
+		decoded, err := ReadPayers(bytes.NewReader(encodePayers(t, payers)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.Equal(read.marks, payers.marks) {
-			t.Errorf("a table with %d places has changed after it was written and read", places)
+		if !slices.Equal(decoded.fingerprints, payers.fingerprints) {
+			t.Errorf("a table with %d places has changed after it was written and read", slots)
 		}
 	}
 }
@@ -119,11 +119,11 @@ func TestDamagedTablesOfPayersAreRefused(t *testing.T) {
 		file       []byte
 	}{
 		{"empty", "cut off", nil},
-		{"without its end", "cut off", validFile[:len(validFile)-1]},
+		{"truncated", "cut off", validFile[:len(validFile)-1]},
 		{"another file", "not a table", []byte("name: industry-starter\n")},
 		{"no places", "not a table", append([]byte(payersFormat), 0, 0, 0, 0)},
 		{"too many places", "not a table", append([]byte(payersFormat), 0, 0, 0, 255)},
-		{"claims to be large", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
+		{"header larger than the file", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
 	} {
 		if _, err := ReadPayers(bytes.NewReader(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.name, err)
@@ -138,7 +138,7 @@ func TestDamagedTablesOfPayersAreRefused(t *testing.T) {
 	}
 }
 
-// A file that is read without an error is written again byte by byte.
+// Any file that parses must yield a usable table that survives a round trip.
 func FuzzReadPayers(f *testing.F) {
 	payers := NewPayers(32)
 	payers.Add(1)
@@ -154,8 +154,8 @@ func FuzzReadPayers(f *testing.F) {
 		if !payers.Has(3) {
 			t.Error("a payer cannot be added")
 		}
-		read, err := ReadPayers(bytes.NewReader(encodePayers(t, payers)))
-		if err != nil || !read.Has(3) {
+		decoded, err := ReadPayers(bytes.NewReader(encodePayers(t, payers)))
+		if err != nil || !decoded.Has(3) {
 			t.Errorf("a table that was read cannot be written and read again: %v", err)
 		}
 	})
