@@ -16,43 +16,43 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Payers selects the payer and the device from the subjects in a request. The service that answers checks
-// implements it.
+// Payers extracts the payer and the device from the subjects of a request. The service that answers
+// payment checks implements it.
 type Payers interface {
 	Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error)
 }
 
-// AddIdentityCheck records the result of an identity check of a payer.
-func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, m *apiv1.IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
-	if err := wire.KnownFieldsOnly(m); err != nil {
+// AddIdentityCheck records whether a payer passed or failed identity verification.
+func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	expires, err := checks.expiryOf(m)
+	expires, err := checks.parseExpiry(req)
 	if err != nil {
 		return nil, err
 	}
 	caller := checks.Caller(ctx)
-	payer, err := checks.payers.Payer(caller, m.Subjects)
+	subjects, err := checks.payers.Payer(caller, req.Subjects)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := keysOf(caller.Institution, payer, m)
+	keys, err := identityKeysFor(caller.Institution, subjects, req)
 	if err != nil {
 		return nil, err
 	}
-	size := checks.checker.Load().Head.Size
-	if size == 0 {
+	ledgerSize := checks.checker.Load().Head.Size
+	if ledgerSize == 0 {
 		return nil, status.Error(codes.Unavailable, check.ErrEmpty.Error())
 	}
-	if m.Size != 0 {
-		size = min(size, m.Size)
+	if req.Size != 0 {
+		ledgerSize = min(ledgerSize, req.Size)
 	}
 	if expires == 0 {
-		changes, hadCheck, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, payer))
+		changes, hadCheck, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, subjects))
 		checks.sendToSiblings(ctx, changes)
 		return &apiv1.IdentityCheckResponse{Changed: hadCheck}, err
 	}
-	changes, err := checks.add(keys, size-1, expires)
+	changes, err := checks.add(keys, ledgerSize-1, expires)
 	if err != nil {
 		return nil, err
 	}
@@ -60,52 +60,52 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, m *apiv1.Ide
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expires}, nil
 }
 
-// keysOf returns the keys under which an identity check is stored: for the payer's device, or for one payment at a
-// terminal or a store.
-func keysOf(institution string, payer []check.Subject, m *apiv1.IdentityCheck) ([]check.IdentityKey, error) {
-	keys := check.IdentityKeys(institution, payer)
-	if slices.ContainsFunc(payer, func(s check.Subject) bool { return s.IsPlace() }) {
-		if serving.UsableTransactionID(m.TransactionId) == "" {
+// identityKeysFor returns the keys under which an identity check is stored. Normally they bind the
+// payer to a device. At a terminal or store, they bind the payer to a single payment.
+func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.IdentityCheck) ([]check.IdentityKey, error) {
+	keys := check.IdentityKeys(institution, subjects)
+	if slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {
+		if serving.UsableTransactionID(req.TransactionId) == "" {
 			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or names no payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id, amount and currency")
 		}
-		if m.Amount <= 0 {
+		if req.Amount <= 0 {
 			return nil, status.Error(codes.InvalidArgument, "amount: must be above 0; give the amount of the payment for which the payer was identified")
 		}
-		if m.Currency == "" {
+		if req.Currency == "" {
 			return nil, status.Error(codes.InvalidArgument, "currency: is missing; give the currency of the payment for which the payer was identified, such as CNY")
 		}
-		keys = check.PaymentKeys(institution, payer, &risk.Payment{TransactionID: m.TransactionId, Amount: m.Amount, Currency: strings.ToUpper(m.Currency)})
+		keys = check.PaymentKeys(institution, subjects, &risk.Payment{TransactionID: req.TransactionId, Amount: req.Amount, Currency: strings.ToUpper(req.Currency)})
 	}
 	if len(keys) == 0 {
-		return nil, status.Error(codes.InvalidArgument, describeMissing(payer))
+		return nil, status.Error(codes.InvalidArgument, missingSubjectMessage(subjects))
 	}
 	return keys, nil
 }
 
-// expiryOf returns the time until which a successful identity check is valid. It returns zero for a failed identity
-// check.
-func (checks *IdentityChecks) expiryOf(m *apiv1.IdentityCheck) (int64, error) {
+// parseExpiry validates req and returns when the identity check expires, in Unix milliseconds. It
+// returns zero if the payer failed the check.
+func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, error) {
 	switch {
-	case m.Result != "passed" && m.Result != "failed":
-		return 0, status.Errorf(codes.InvalidArgument, "result: %q must be passed or failed", m.Result)
-	case m.ValidMs < 0 || m.ValidMs > maxIdentityMillis:
-		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: is %d; an identity check is valid for at most 24 hours, which are %d", m.ValidMs, maxIdentityMillis)
-	case m.Result == "failed":
+	case req.Result != "passed" && req.Result != "failed":
+		return 0, status.Errorf(codes.InvalidArgument, "result: %q must be passed or failed", req.Result)
+	case req.ValidMs < 0 || req.ValidMs > maxIdentityMillis:
+		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: is %d; an identity check is valid for at most 24 hours, which are %d", req.ValidMs, maxIdentityMillis)
+	case req.Result == "failed":
 		return 0, nil
-	case m.ValidMs == 0:
-		m.ValidMs = maxIdentityMillis
+	case req.ValidMs == 0:
+		req.ValidMs = maxIdentityMillis
 	}
-	return checks.Now().UnixMilli() + m.ValidMs, nil
+	return checks.Now().UnixMilli() + req.ValidMs, nil
 }
 
-// describeMissing returns the error text for subjects that do not identify both a payer and a device.
-func describeMissing(payer []check.Subject) string {
+// missingSubjectMessage explains why subjects do not identify both a payer and a device.
+func missingSubjectMessage(subjects []check.Subject) string {
 	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() || s.IsPlace() }
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
-	case slices.ContainsFunc(payer, isPlaceholder):
+	case slices.ContainsFunc(subjects, isPlaceholder):
 		return "subjects: the payer or the device is a placeholder, such as unknown; give its real identifier"
-	case !slices.ContainsFunc(payer, isDevice):
+	case !slices.ContainsFunc(subjects, isDevice):
 		return "subjects: name no device; an identity check is valid only on the device on which it was made, or for one payment at a terminal or a store"
 	}
 	return "subjects: name no payer; give the phone, card, account, wallet, e-mail address or identity, with the role payer"

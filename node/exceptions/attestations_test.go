@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakePayers returns one token for each subject in a request.
+// fakePayers derives a fake token (identifier hash) from each subject's value.
 type fakePayers struct{}
 
 func (fakePayers) Payer(_ identity.Identity, subjects []*apiv1.Subject) (payer []check.Subject, err error) {
@@ -40,10 +40,10 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 	phone, device := &apiv1.Subject{Kind: "phone", Value: "1"}, &apiv1.Subject{Kind: "device", Value: "2"}
 	payerAndDevice := []*apiv1.Subject{phone, device}
 	for _, c := range []struct {
-		name      string
-		check     *apiv1.IdentityCheck
-		isChanged bool
-		wantError string
+		name        string
+		req         *apiv1.IdentityCheck
+		wantChanged bool
+		wantError   string
 	}{
 		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: name no device"},
 		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: name no payer"},
@@ -54,17 +54,17 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 		{"a successful identity check", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 3_600_000}, true, ""},
 		{"a failed identity check after a successful one", &apiv1.IdentityCheck{Result: "failed", Subjects: payerAndDevice}, true, ""},
 	} {
-		response, err := node.identities.AddIdentityCheck(t.Context(), c.check)
+		response, err := node.identities.AddIdentityCheck(t.Context(), c.req)
 		if c.wantError != "" {
 			if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), c.wantError) {
-				t.Errorf("%s: %v, want %q", c.name, err, c.wantError)
+				t.Errorf("%s: got %v, want %q", c.name, err, c.wantError)
 			}
 			continue
 		}
-		if err != nil || response.Changed != c.isChanged {
-			t.Errorf("%s: %v, %v", c.name, response, err)
+		if err != nil || response.Changed != c.wantChanged {
+			t.Errorf("%s: got unexpected result %v, %v", c.name, response, err)
 		}
-		if want := node.at.Add(time.Hour).UnixMilli(); c.check.Result == "passed" && response.GetExpiresAtMs() != want {
+		if want := node.now.Add(time.Hour).UnixMilli(); c.req.Result == "passed" && response.GetExpiresAtMs() != want {
 			t.Errorf("%s: valid until %d, want %d", c.name, response.GetExpiresAtMs(), want)
 		}
 	}

@@ -15,24 +15,28 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// exceptionsFile stores an institution's own exceptions (its own advice about identifiers). Each change
-// appends frames, and each frame contains an ExceptionsPart. Later changes replace earlier ones. When the
-// file is much larger than the changes that still count, it is rewritten without the replaced changes.
+// exceptionsFile is an append-only log of changes to an institution's exceptions, its local
+// overrides of the advice for an identifier. Later changes supersede earlier changes. When the log
+// has grown much larger than its live contents, it is compacted by rewriting.
 //
-// A frame begins with the length of its message, the CRC-32C of the message, and the CRC-32C of these
-// eight bytes, all little endian. Then comes the message.
+// The log is a sequence of frames. Each frame has this layout, with little-endian integers:
+//
+//	4 bytes  length of the message
+//	4 bytes  CRC-32C of the message
+//	4 bytes  CRC-32C of the preceding 8 bytes
+//	n bytes  the message, an ExceptionsPart
 type exceptionsFile struct {
-	path         string
-	size         int64 // of the complete frames, in bytes
-	rewriteAbove int64 // above this size, the file is rewritten
+	path             string
+	size             int64 // total size of the complete frames, in bytes
+	rewriteThreshold int64 // size that triggers a rewrite
 }
 
 const (
-	frameHeader = 12
-	// frameBytes is about the maximum size of a frame. If a file ends with zeros, up to twice this size
-	// count as an interrupted write.
-	frameBytes = 1 << 20
-	// minRewriteBytes is the size up to which a file is never rewritten.
+	frameHeaderSize = 12
+	// targetFrameSize is the approximate maximum size of a frame. A zero-filled tail of up to twice
+	// this size is treated as an interrupted write.
+	targetFrameSize = 1 << 20
+	// minRewriteBytes is the lowest value of rewriteThreshold.
 	minRewriteBytes = 4 << 20
 )
 
@@ -43,7 +47,7 @@ func encodeFrame(part *apiv1.ExceptionsPart) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	frame := binary.LittleEndian.AppendUint32(make([]byte, 0, frameHeader+len(message)), uint32(len(message)))
+	frame := binary.LittleEndian.AppendUint32(make([]byte, 0, frameHeaderSize+len(message)), uint32(len(message)))
 	frame = binary.LittleEndian.AppendUint32(frame, crc32.Checksum(message, castagnoli))
 	frame = binary.LittleEndian.AppendUint32(frame, crc32.Checksum(frame, castagnoli))
 	return append(frame, message...), nil
@@ -51,43 +55,45 @@ func encodeFrame(part *apiv1.ExceptionsPart) ([]byte, error) {
 
 var errIncomplete = errors.New("the last frame is incomplete")
 
-// readFrame reads the next message, and returns it with the size of its frame. remaining is the number of bytes up to
-// the end of the file. errIncomplete means that the last frame of the file is incomplete. Usually a write was
-// interrupted, so the change was never confirmed to the caller. But damage to the last frame looks the same.
-func readFrame(in *bufio.Reader, remaining int64) (*apiv1.ExceptionsPart, int64, error) {
-	var header [frameHeader]byte
-	if _, err := io.ReadFull(in, header[:]); errors.Is(err, io.EOF) {
+// readFrame returns the next message and the size of its frame. remaining is the number of unread
+// bytes in the file.
+//
+// It returns errIncomplete if the last frame is incomplete. This usually means that a write was
+// interrupted and never acknowledged, but corruption of the last frame looks the same.
+func readFrame(r *bufio.Reader, remaining int64) (*apiv1.ExceptionsPart, int64, error) {
+	var header [frameHeaderSize]byte
+	if _, err := io.ReadFull(r, header[:]); errors.Is(err, io.EOF) {
 		return nil, 0, io.EOF
 	} else if err != nil {
 		return nil, 0, errIncomplete
 	}
 	size := int64(binary.LittleEndian.Uint32(header[:]))
 	switch {
-	case header == [frameHeader]byte{} && remaining <= 2*frameBytes:
-		return nil, 0, errIncomplete // the file has grown, but its data did not reach the disk
+	case header == [frameHeaderSize]byte{} && remaining <= 2*targetFrameSize:
+		return nil, 0, errIncomplete // the file grew, but the data never reached the disk
 	case crc32.Checksum(header[:8], castagnoli) != binary.LittleEndian.Uint32(header[8:]):
 		return nil, 0, errors.New("a frame's header is damaged")
-	case frameHeader+size > remaining:
+	case frameHeaderSize+size > remaining:
 		return nil, 0, errIncomplete
 	}
 	message := make([]byte, size)
-	if _, err := io.ReadFull(in, message); err != nil {
+	if _, err := io.ReadFull(r, message); err != nil {
 		return nil, 0, err
 	}
 	if crc32.Checksum(message, castagnoli) != binary.LittleEndian.Uint32(header[4:]) {
-		if frameHeader+size == remaining {
+		if frameHeaderSize+size == remaining {
 			return nil, 0, errIncomplete
 		}
 		return nil, 0, errors.New("a frame is damaged")
 	}
 	part := &apiv1.ExceptionsPart{}
-	return part, frameHeader + size, part.UnmarshalVT(message)
+	return part, frameHeaderSize + size, part.UnmarshalVT(message)
 }
 
-// load calls visit for each message in the file, in order. dropped is the number of bytes at the end that are not a
-// complete frame. The next change removes these bytes.
+// load calls visit for each message in the file, in order. dropped is the size of an incomplete
+// trailing frame, which the next appendPart truncates.
 func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (dropped int64, err error) {
-	f.size, f.rewriteAbove = 0, minRewriteBytes
+	f.size, f.rewriteThreshold = 0, minRewriteBytes
 	file, err := os.Open(f.path)
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, nil
@@ -100,8 +106,8 @@ func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (dropped 
 	if err != nil {
 		return 0, err
 	}
-	for in := bufio.NewReaderSize(file, 1<<16); ; {
-		part, size, err := readFrame(in, info.Size()-f.size)
+	for r := bufio.NewReaderSize(file, 1<<16); ; {
+		part, size, err := readFrame(r, info.Size()-f.size)
 		if errors.Is(err, io.EOF) || errors.Is(err, errIncomplete) {
 			return info.Size() - f.size, nil
 		}
@@ -115,7 +121,7 @@ func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (dropped 
 	}
 }
 
-// appendPart appends one frame. When it returns, the frame is on the disk.
+// appendPart appends one frame and syncs the file.
 func (f *exceptionsFile) appendPart(part *apiv1.ExceptionsPart) error {
 	frame, err := encodeFrame(part)
 	if err != nil {
@@ -125,7 +131,7 @@ func (f *exceptionsFile) appendPart(part *apiv1.ExceptionsPart) error {
 	if err != nil {
 		return err
 	}
-	err = file.Truncate(f.size) // remove the rest of an interrupted change
+	err = file.Truncate(f.size) // drop any incomplete frame
 	if err == nil {
 		_, err = file.WriteAt(frame, f.size)
 	}
@@ -140,7 +146,7 @@ func (f *exceptionsFile) appendPart(part *apiv1.ExceptionsPart) error {
 	return err
 }
 
-// rewrite replaces the file with a new one that contains only the given parts.
+// rewrite atomically replaces the file's contents with parts.
 func (f *exceptionsFile) rewrite(parts func(yield func(*apiv1.ExceptionsPart) error) error) error {
 	newFile := exceptionsFile{path: f.path + ".new"}
 	file, err := os.OpenFile(newFile.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
@@ -162,6 +168,6 @@ func (f *exceptionsFile) rewrite(parts func(yield func(*apiv1.ExceptionsPart) er
 	if err := os.Rename(newFile.path, f.path); err != nil {
 		return err
 	}
-	f.size, f.rewriteAbove = newFile.size, max(minRewriteBytes, 3*newFile.size)
+	f.size, f.rewriteThreshold = newFile.size, max(minRewriteBytes, 3*newFile.size)
 	return durable.SyncDir(filepath.Dir(f.path))
 }

@@ -16,81 +16,82 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentityChecks stores which payers the institution has identified in the last 24 hours. Identity checks
-// are stored and exchanged like exceptions (the institution's own advice about identifiers), but in a
-// separate file and set. So lists and counts of exceptions do not include identity checks, and clients with
-// a copy of the exceptions need not update the copy for them. Only a hash of two tokens is stored; see
-// check.IdentityKeys.
+// IdentityChecks records which payers passed identity verification in the last 24 hours. Only a
+// hash of the payer and device is stored; see check.IdentityKeys.
+//
+// The records are stored and replicated with the same machinery as exceptions, but in a separate
+// sharedSet. This keeps them out of exception lists and counts, and out of the copies that clients
+// maintain.
 type IdentityChecks struct {
 	apiv1.UnimplementedAttestationsServer
 	*sharedSet
 	payers Payers
 }
 
-// NewIdentityChecks reads the file in the node's data directory. A damaged file does not stop the node: the
-// only effect is that payers must prove their identity once more.
+// NewIdentityChecks loads the identity checks from the node's data directory. A damaged file is not
+// fatal, since payers merely have to verify their identity again.
 func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*IdentityChecks, error) {
 	checks := &IdentityChecks{sharedSet: newSharedSet(e, checker, "identitychecks.log"), payers: payers}
-	checks.useInChecks, checks.errorField = checker.SetIdentityChecks, "subjects"
+	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
 	now := checks.Now().UnixMilli()
 	if _, _, err := checks.loadFile(now); err != nil {
 		checks.Log.Warn("cannot read the identity checks; the payers are asked for another one", "error", err)
-		if err := checks.file.rewrite(checks.rewrittenParts(checks.set, now)); err != nil {
+		if err := checks.file.rewrite(checks.snapshotParts(checks.set, now)); err != nil {
 			return nil, err
 		}
 	}
-	checks.useInChecks(checks.set)
+	checks.publish(checks.set)
 	return checks, nil
 }
 
 // maxIdentityMillis is the longest time for which an identity check is valid.
 const maxIdentityMillis = int64(24 * time.Hour / time.Millisecond)
 
-// cancel cancels the identity checks of a payer, and all earlier identity checks on the device. known reports whether
-// the payer had a valid identity check.
-func (checks *IdentityChecks) cancel(keys, device []check.IdentityKey) (changes []check.ExceptionChange, known bool, err error) {
+// cancel revokes a payer's identity checks, and all earlier identity checks made on the same
+// device.
+func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (changes []check.ExceptionChange, hadValidCheck bool, err error) {
 	if changes, err = checks.add(keys, 0, 0); err != nil {
 		return nil, false, err
 	}
-	known = len(changes) > 0
-	deviceChanges, err := checks.add(device, 0, checks.Now().UnixMilli()+maxIdentityMillis)
-	return append(changes, deviceChanges...), known, err
+	hadValidCheck = len(changes) > 0
+	deviceChanges, err := checks.add(deviceKeys, 0, checks.Now().UnixMilli()+maxIdentityMillis)
+	return append(changes, deviceChanges...), hadValidCheck, err
 }
 
-// add records an identity check. If expires is zero, it cancels the known identity checks of the keys instead. leaf is
-// the last leaf of the ledger whose listings the identity check covers. It returns the changes that took effect.
-func (checks *IdentityChecks) add(keys []check.IdentityKey, leaf uint64, expires int64) ([]check.ExceptionChange, error) {
+// add records an identity check under keys and returns the changes that took effect. The identity
+// check covers the listings up to ledger index lastLeaf. If expires is zero, add instead revokes
+// the identity checks stored under keys.
+func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expires int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		change := check.Exception{Kind: risk.KindDevice, Leaf: leaf, Expires: expires, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
+		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expires, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
 		if expires != 0 {
-			change.Advice = risk.Allow
+			entry.Advice = risk.Allow
 		}
-		tokens, isKnown := map[risk.Epoch][]risk.Token{}, false
+		tokens, hasValidCheck := map[risk.Epoch][]risk.Token{}, false
 		for _, k := range keys {
 			if old := set.Of(k.Key); old != nil {
-				isKnown = isKnown || old.InForce(now)
-				change.Changed = max(change.Changed, old.Changed+1) // the clock of another node may be ahead
+				hasValidCheck = hasValidCheck || old.InForce(now)
+				entry.Changed = max(entry.Changed, old.Changed+1) // another node's clock may be ahead
 			}
 			tokens[k.Epoch] = append(tokens[k.Epoch], k.Token)
 		}
-		if expires == 0 && !isKnown {
+		if expires == 0 && !hasValidCheck {
 			return nil
 		}
 		var changes []check.ExceptionChange
-		for epoch, list := range tokens {
-			change.Epoch = epoch
-			changes = append(changes, check.ExceptionChange{Exception: change, Tokens: list})
+		for epoch, epochTokens := range tokens {
+			entry.Epoch = epoch
+			changes = append(changes, check.ExceptionChange{Exception: entry, Tokens: epochTokens})
 		}
 		return changes
 	})
 }
 
-// sendTimeout is the time that a call waits for the other nodes to get a change. Nodes that do not answer in time fetch
-// it later.
+// sendTimeout bounds sendToSiblings. Nodes that miss a change fetch it later.
 const sendTimeout = 200 * time.Millisecond
 
-// sendToSiblings sends changes to the other nodes of the institution at once. The payer tries again right after the
-// identity check, and any of the nodes may get the next request.
+// sendToSiblings pushes changes to the institution's other nodes without waiting for the periodic
+// exchange. A payer typically retries right after verification, and the retry may reach any node.
 func (checks *IdentityChecks) sendToSiblings(ctx context.Context, changes []check.ExceptionChange) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
@@ -116,7 +117,8 @@ func (checks *IdentityChecks) exchange(ctx context.Context, peer *risk.PutNode, 
 	return checks.mergeAll(apiv1.NewPeersClient(conn).IdentityChecks(ctx, req))
 }
 
-// Run fetches identity checks that this node lacks. Nodes of older versions store no identity checks.
+// Run periodically fetches missing identity checks from the institution's other nodes. Failures are
+// expected, because older releases do not support identity checks.
 func (checks *IdentityChecks) Run(ctx context.Context) error {
 	for pause := exchangeInterval; env.Pause(ctx, pause); {
 		started := time.Now()
@@ -135,8 +137,8 @@ func (checks *IdentityChecks) Run(ctx context.Context) error {
 	return nil
 }
 
-// AnswerPeer merges new identity checks from another node of the institution. If the request has no new identity
-// checks, AnswerPeer sends the identity checks that the other node lacks.
+// AnswerPeer serves another node of the institution. If the request carries new identity checks,
+// AnswerPeer merges them. Otherwise it sends the identity checks that the peer is missing.
 func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())

@@ -22,7 +22,7 @@ func identityKeys(institution string) []check.IdentityKey {
 // countValid returns how many keys have a valid identity check.
 func (node *testNode) countValid(keys []check.IdentityKey) (n int) {
 	for _, k := range keys {
-		if e := node.identities.currentSet().Of(k.Key); e != nil && e.InForce(node.at.UnixMilli()) {
+		if e := node.identities.currentSet().Of(k.Key); e != nil && e.InForce(node.now.UnixMilli()) {
 			n++
 		}
 	}
@@ -38,7 +38,7 @@ func (node *testNode) addIdentityChecks(keys []check.IdentityKey, expires int64)
 	return changes
 }
 
-// callPeer passes a request to the node as if another node had sent it, and returns the answer.
+// callPeer sends req to node as a peer would, and returns the response.
 func (node *testNode) callPeer(req *apiv1.IdentityChecksRequest) []*apiv1.ExceptionsPart {
 	node.t.Helper()
 	stream := &partCollector{}
@@ -51,17 +51,17 @@ func (node *testNode) callPeer(req *apiv1.IdentityChecksRequest) []*apiv1.Except
 func TestIdentityChecksReachAllNodesOfInstitution(t *testing.T) {
 	node, peer, keys := newTestNode(t), newTestNode(t), identityKeys("acme")
 	if len(keys) != 4 {
-		t.Fatalf("%d keys; want one for each identifier and epoch", len(keys))
+		t.Fatalf("got %d keys, want one for each identifier and epoch", len(keys))
 	}
-	expiry := node.at.Add(time.Hour).UnixMilli()
+	expiry := node.now.Add(time.Hour).UnixMilli()
 	for part := range encodeParts(node.addIdentityChecks(keys, expiry), nil) {
 		peer.callPeer(&apiv1.IdentityChecksRequest{News: part})
 	}
 	if peer.countValid(keys) != 4 {
-		t.Error("another node does not accept the identity checks that it gets")
+		t.Error("the peer did not store the pushed identity checks")
 	}
 
-	// A node that did not get a change fetches it later, even if the change has ended an identity check.
+	// A node that missed a change fetches it later, even if the change is a revocation.
 	node.addIdentityChecks(keys[:2], 0)
 	_, sums := peer.identities.currentWithSums()
 	for _, part := range node.callPeer(&apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: sums}}) {
@@ -70,39 +70,39 @@ func TestIdentityChecksReachAllNodesOfInstitution(t *testing.T) {
 		}
 	}
 	if peer.countValid(keys) != 2 || peer.countValid(identityKeys("bank")) != 0 {
-		t.Errorf("%d keys have a valid identity check after two were cancelled", peer.countValid(keys))
+		t.Errorf("got %d valid keys after revoking two, want 2", peer.countValid(keys))
 	}
 	if n := peer.currentSet().Len(); n != 0 {
-		t.Errorf("%d identity checks are among the exceptions", n)
+		t.Errorf("got %d exceptions, want 0", n)
 	}
 }
 
 func TestIdentityChecksSurviveRestartAndExpire(t *testing.T) {
 	node, keys := newTestNode(t), identityKeys("acme")
-	node.addIdentityChecks(keys, node.at.Add(time.Hour).UnixMilli())
+	node.addIdentityChecks(keys, node.now.Add(time.Hour).UnixMilli())
 	node.mustOpen()
 	if node.countValid(keys) != 4 {
-		t.Error("a restart has lost identity checks")
+		t.Error("identity checks were lost in a restart")
 	}
 	if changes := node.addIdentityChecks(identityKeys("bank"), 0); len(changes) != 0 {
-		t.Error("a failed identity check of an unknown payer makes changes")
+		t.Error("a failed identity check of an unknown payer caused changes")
 	}
 	path := node.identities.file.path
-	text, err := os.ReadFile(path)
+	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text[len(text)/2] ^= 1
-	if err := os.WriteFile(path, append(text, text...), 0o600); err != nil {
+	data[len(data)/2] ^= 1
+	if err := os.WriteFile(path, append(data, data...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	node.mustOpen() // a damaged file does not stop the node
-	node.addIdentityChecks(keys, node.at.Add(time.Hour).UnixMilli())
+	node.mustOpen() // a damaged file is not fatal
+	node.addIdentityChecks(keys, node.now.Add(time.Hour).UnixMilli())
 	node.mustOpen()
 	if node.countValid(keys) != 4 {
 		t.Error("after a damaged file, new identity checks are not stored")
 	}
-	if node.at = node.at.Add(time.Hour); node.countValid(keys) != 0 {
+	if node.now = node.now.Add(time.Hour); node.countValid(keys) != 0 {
 		t.Error("identity checks are valid after their expiry")
 	}
 }

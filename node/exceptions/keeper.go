@@ -1,15 +1,16 @@
-// Package exceptions stores an institution's own exceptions: its own advice about identifiers. An exception
-// has tokens in place of the identifier. The API calls it an override. Nodes of other institutions never
-// get it. The files:
+// Package exceptions stores an institution's exceptions. An exception overrides the advice for one
+// identifier, such as a phone number, and the API calls it an override. It is stored under tokens,
+// which are keyed hashes of the identifier. Exceptions are never sent to other institutions.
 //
-//   - keeper.go: loads the exceptions when the node starts
-//   - shared.go, file.go, parts.go: change exceptions, and store them in a file
-//   - peers.go: exchanges exceptions between the nodes of the institution
-//   - closedepochs.go: finds exceptions that end with a closed token epoch
-//   - scopes.go: the prefix lengths of address ranges, and the label counts of domains, that exceptions have
-//   - overrides.go: answers calls of the institution's people and programs
+//   - keeper.go: loads the exceptions at startup
+//   - shared.go, file.go, parts.go: apply and persist changes
+//   - peers.go: replicates exceptions among the institution's nodes
+//   - closedepochs.go: finds exceptions orphaned by a rotation of the token key
+//   - scopes.go: tracks the IP prefix lengths and domain depths in use
+//   - overrides.go: serves the RPCs
 //
-// Identity checks are stored in the same way, but in a set of their own: see identitychecks.go and attestations.go.
+// Identity checks are stored the same way, in a separate set. See identitychecks.go and
+// attestations.go.
 package exceptions
 
 import (
@@ -30,27 +31,29 @@ type State interface {
 	Epochs() (risk.Epochs, error)
 }
 
-// Keeper keeps the institution's own exceptions and answers calls about them.
+// Keeper stores the institution's exceptions and serves the Overrides API.
 type Keeper struct {
 	apiv1.UnimplementedOverridesServer
 	*sharedSet
 	state   State
-	contact peerContact // only Run uses this field, except for isAlone
-	ended   endedExceptions
+	contact peerContact // owned by Run, except for isAlone
+	orphans orphanedExceptions
 }
 
-// New reads the files in the node's data directory. A damaged file is an error, because a start without it
-// would silently undo decisions of the institution. New exceptions can need scopes, such as prefix lengths,
-// that checks have not looked up so far. onScopes must then load the token keys again, so that checks look
-// up these scopes too. The node loads the keys for the first time after New.
-func New(e *env.Env, state State, checker *check.Checker, onScopes func()) (*Keeper, error) {
+// New loads the exceptions from the node's data directory. A damaged file is an error, because
+// starting without it would silently drop the institution's exceptions.
+//
+// onNewScopes is called when an exception introduces a new scope, such as a new IP prefix length.
+// It must reload the token keys, so that checks look up that scope. It is not called during New,
+// because the node loads the keys afterwards anyway.
+func New(e *env.Env, state State, checker *check.Checker, onNewScopes func()) (*Keeper, error) {
 	k := &Keeper{sharedSet: newSharedSet(e, checker, "exceptions.log"), state: state}
-	k.useInChecks, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onScopes
+	k.publish, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onNewScopes
 	return k, k.load()
 }
 
-// savedOverride is an exception as the first version stored it in overrides.json.
-type savedOverride struct {
+// legacyOverride is an entry of overrides.json, the file format of the first release.
+type legacyOverride struct {
 	Kind    string `json:"kind"`
 	Epoch   uint32 `json:"epoch"`
 	Token   string `json:"token"`
@@ -68,33 +71,33 @@ func (k *Keeper) load() error {
 		return fmt.Errorf("exceptions: %w", err)
 	}
 	if dropped > 0 {
-		// An interrupted change was never confirmed to its caller. But a damaged frame at the end looks the same.
+		// An interrupted write was never acknowledged and is safe to drop. Warn anyway, because a
+		// corrupt last frame looks the same.
 		k.Log.Warn("the last change in the file of exceptions is incomplete and was dropped. If another node of this institution has it, it is fetched from there; if there is no other node, compare risknet override list with your records, and put missing exceptions again",
 			"file", k.file.path, "bytes", dropped)
 	}
-	oldOverrides, err := k.oldOverrides()
+	legacy, err := k.readLegacyOverrides()
 	if err != nil {
 		return fmt.Errorf("overrides: %s: %w; repair or remove the file", k.overridesFile(), err)
 	}
-	// Exceptions from this old file have no time of change, so each later change replaces them. It
-	// therefore does no harm to read the file again at each start.
+	// Legacy exceptions have no change time, so any later change supersedes them. This makes it
+	// safe to read the legacy file at every start.
 	var applied []check.ExceptionChange
-	k.set, applied = k.set.With(now, oldOverrides)
-	scopes = scopes.union(scopesIn(applied))
+	k.set, applied = k.set.With(now, legacy)
+	scopes = scopes.union(requiredScopes(applied))
 	k.scopes.Store(&scopes)
-	k.useInChecks(k.set)
+	k.publish(k.set)
 	return nil
 }
 
-// oldOverrides reads the exceptions that the first version stored.
-func (k *Keeper) oldOverrides() ([]check.ExceptionChange, error) {
-	text, err := os.ReadFile(k.overridesFile())
+func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
+	data, err := os.ReadFile(k.overridesFile())
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	var saved []savedOverride
+	var saved []legacyOverride
 	if err == nil {
-		err = json.Unmarshal(text, &saved)
+		err = json.Unmarshal(data, &saved)
 	}
 	if err != nil {
 		return nil, err
@@ -119,34 +122,36 @@ func (k *Keeper) oldOverrides() ([]check.ExceptionChange, error) {
 	return changes, nil
 }
 
-// OutdatedAlarm returns an alarm if the exceptions may be out of date, because none of the institution's other nodes has answered
-// since this node started. It returns nil if the institution has no other nodes.
+// OutdatedAlarm returns an error if none of the institution's other nodes has responded since
+// startup, because the exceptions may then be out of date. It returns nil if there are no other
+// nodes.
 func (k *Keeper) OutdatedAlarm() error {
 	if k.contact.isAlone.Load() {
-		return errMayBeOld
+		return errMayBeOutdated
 	}
 	return nil
 }
 
-// ClosedEpochAlarm returns an alarm if exceptions have no effect any more, because their epoch is closed.
-func (k *Keeper) ClosedEpochAlarm() error { return k.ended.alarm() }
+// ClosedEpochAlarm returns an error if a rotation of the token key has left exceptions without
+// effect.
+func (k *Keeper) ClosedEpochAlarm() error { return k.orphans.alarm() }
 
-// CountOldEpochOnly counts the exceptions in force that have only tokens of the older open epoch (the
-// period of a token key). These exceptions end when this epoch is closed. The node cannot make newer tokens
-// for them, because it never had the identifiers.
+// CountOldEpochOnly counts the exceptions that will lose their effect when the older epoch closes.
+// An epoch is the lifetime of a token key, and these exceptions have no token for the newest key.
+// The node cannot compute the missing tokens, because it never sees the identifiers.
 func (k *Keeper) CountOldEpochOnly(older, newest risk.Epoch) uint64 {
 	if older == newest {
 		return 0
 	}
-	tokens := map[*check.Exception]int{}
+	tokenCounts := map[*check.Exception]int{}
 	for _, e := range k.currentSet().All() {
-		tokens[e]++
+		tokenCounts[e]++
 	}
-	// Tokens of two epochs cannot be compared. So among exceptions with the same content, each newer
-	// token makes up for one older token.
+	// Tokens of different epochs cannot be compared. So group the exceptions by content, and let
+	// each new token cancel out one old token.
 	unmatched, now := map[check.Exception]int{}, k.Now().UnixMilli()
-	for e, count := range tokens {
-		content := contentInEpoch(e, 0)
+	for e, count := range tokenCounts {
+		content := contentKey(e, 0)
 		switch {
 		case !e.InForce(now):
 		case e.Epoch == older:

@@ -19,121 +19,121 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Two nodes of one institution end up with the same exceptions (the institution's own advice about
-// identifiers), although both were changed while they were not connected.
+// Two nodes of an institution change their exceptions while disconnected, and must converge once
+// they sync.
 func TestNodesConvergeToSameExceptions(t *testing.T) {
 	const phone = "+8613800138000"
 	for name, c := range map[string]struct {
-		change func(first, second *testNode)
-		want   string // the advice about the phone at both nodes
+		change func(nodeA, nodeB *testNode)
+		want   string // the final advice at both nodes
 	}{
-		"added at the first node":  {func(first, second *testNode) { first.addException(risk.KindPhone, phone, risk.Deny) }, "deny"},
-		"added at the second node": {func(first, second *testNode) { second.addException(risk.KindPhone, phone, risk.Deny) }, "deny"},
-		"added at both nodes, later at the second one": {func(first, second *testNode) {
-			first.addException(risk.KindPhone, phone, risk.Deny)
-			second.setClockAfter(first)
-			second.addException(risk.KindPhone, phone, risk.Limit)
+		"added at the first node":  {func(nodeA, nodeB *testNode) { nodeA.addException(risk.KindPhone, phone, risk.Deny) }, "deny"},
+		"added at the second node": {func(nodeA, nodeB *testNode) { nodeB.addException(risk.KindPhone, phone, risk.Deny) }, "deny"},
+		"added at both nodes, later at the second one": {func(nodeA, nodeB *testNode) {
+			nodeA.addException(risk.KindPhone, phone, risk.Deny)
+			nodeB.setClockAfter(nodeA)
+			nodeB.addException(risk.KindPhone, phone, risk.Limit)
 		}, "limit"},
-		"added at both nodes at the same time": {func(first, second *testNode) {
-			first.addException(risk.KindPhone, phone, risk.Limit)
-			second.addException(risk.KindPhone, phone, risk.Deny)
+		"added at both nodes at the same time": {func(nodeA, nodeB *testNode) {
+			nodeA.addException(risk.KindPhone, phone, risk.Limit)
+			nodeB.addException(risk.KindPhone, phone, risk.Deny)
 		}, "deny"},
-		"removed at the first node after the second one has copied it": {func(first, second *testNode) {
-			exception := first.addException(risk.KindPhone, phone, risk.Deny)
-			second.fetchFrom(first)
-			first.removeException(exception)
+		"removed at the first node after the second one has copied it": {func(nodeA, nodeB *testNode) {
+			exception := nodeA.addException(risk.KindPhone, phone, risk.Deny)
+			nodeB.fetchFrom(nodeA)
+			nodeA.removeException(exception)
 		}, "allow"},
-		"removed at a node that did not have it": {func(first, second *testNode) {
-			exception := first.addException(risk.KindPhone, phone, risk.Deny)
-			second.setClockAfter(first)
-			second.removeException(exception)
+		"removed at a node that did not have it": {func(nodeA, nodeB *testNode) {
+			exception := nodeA.addException(risk.KindPhone, phone, risk.Deny)
+			nodeB.setClockAfter(nodeA)
+			nodeB.removeException(exception)
 		}, "allow"},
-		"removed at a node whose clock is behind": {func(first, second *testNode) {
-			second.at = second.at.Add(10 * time.Minute)
-			exception := second.addException(risk.KindPhone, phone, risk.Deny)
-			first.fetchFrom(second)
-			second.at = first.at
-			first.removeException(exception)
+		"removed at a node whose clock is behind": {func(nodeA, nodeB *testNode) {
+			nodeB.now = nodeB.now.Add(10 * time.Minute)
+			exception := nodeB.addException(risk.KindPhone, phone, risk.Deny)
+			nodeA.fetchFrom(nodeB)
+			nodeB.now = nodeA.now
+			nodeA.removeException(exception)
 		}, "allow"},
-		"replaced by an exception that ends earlier": {func(first, second *testNode) {
-			second.addExceptionFor(risk.KindPhone, phone, risk.Deny, 90*24*time.Hour)
-			first.fetchFrom(second)
-			second.setClockAfter(first)
-			first.at = second.at
-			first.addException(risk.KindPhone, phone, risk.Limit)
-			first.at = first.at.Add(2 * time.Hour)
-			second.at = first.at
+		"replaced by an exception that ends earlier": {func(nodeA, nodeB *testNode) {
+			nodeB.addExceptionFor(risk.KindPhone, phone, risk.Deny, 90*24*time.Hour)
+			nodeA.fetchFrom(nodeB)
+			nodeB.setClockAfter(nodeA)
+			nodeA.now = nodeB.now
+			nodeA.addException(risk.KindPhone, phone, risk.Limit)
+			nodeA.now = nodeA.now.Add(2 * time.Hour)
+			nodeB.now = nodeA.now
 		}, "allow"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			first, second := newTestNode(t), newTestNode(t)
-			first.env.ID, second.env.ID = risk.ID{1}, risk.ID{2}
-			c.change(first, second)
-			second.fetchFrom(first)
-			first.fetchFrom(second)
-			for _, node := range []*testNode{first, second} {
+			nodeA, nodeB := newTestNode(t), newTestNode(t)
+			nodeA.env.ID, nodeB.env.ID = risk.ID{1}, risk.ID{2}
+			c.change(nodeA, nodeB)
+			nodeB.fetchFrom(nodeA)
+			nodeA.fetchFrom(nodeB)
+			for _, node := range []*testNode{nodeA, nodeB} {
 				if got := node.checkPayee("phone", phone); got.Advice.String() != c.want {
-					t.Errorf("%x answers %s, want %s", node.ID[:1], got.Advice, c.want)
+					t.Errorf("node %x: got %s, want %s", node.ID[:1], got.Advice, c.want)
 				}
 			}
-			if first.overrides() != second.overrides() {
-				t.Errorf("the first node lists\n%sthe second node lists\n%s", first.overrides(), second.overrides())
+			if nodeA.formatOverrides() != nodeB.formatOverrides() {
+				t.Errorf("the first node lists\n%sthe second node lists\n%s", nodeA.formatOverrides(), nodeB.formatOverrides())
 			}
-			if fetched := first.fetchFrom(second) + second.fetchFrom(first); fetched != 0 {
+			if fetched := nodeA.fetchFrom(nodeB) + nodeB.fetchFrom(nodeA); fetched != 0 {
 				t.Errorf("%d tokens were fetched, although both nodes have the same exceptions", fetched)
 			}
 		})
 	}
 }
 
-func (node *testNode) setClockAfter(other *testNode) { node.at = other.at.Add(time.Second) }
+func (node *testNode) setClockAfter(other *testNode) { node.now = other.now.Add(time.Second) }
 
-// An incomplete last frame is dropped with a warning: its change was never confirmed, or the frame is
-// damaged. Any other damage stops the node, because it would forget decisions of the institution.
+// An incomplete or corrupt last frame is dropped with a warning. Any other damage prevents startup,
+// because exceptions would silently be lost.
 func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
 	phones := []string{"+8613800138000", "+8613800138001", "+8613800138002"}
 	for name, c := range map[string]struct {
-		damage   func([]byte) []byte
-		canStart bool
-		dropped  int // bytes; -1 for the last frame
-		lost     int // number of exceptions
+		damage    func([]byte) []byte
+		wantStart bool
+		dropped   int // in bytes; -1 means the whole last frame
+		wantLost  int // exceptions lost
 	}{
 		"an undamaged file":                     {func(b []byte) []byte { return b }, true, 0, 0},
 		"a part of a frame at the end":          {func(b []byte) []byte { return append(b, b[:20]...) }, true, 20, 0},
-		"a header without a message at the end": {func(b []byte) []byte { return append(b, b[:frameHeader]...) }, true, frameHeader, 0},
+		"a header without a message at the end": {func(b []byte) []byte { return append(b, b[:frameHeaderSize]...) }, true, frameHeaderSize, 0},
 		"zeros at the end":                      {func(b []byte) []byte { return append(b, make([]byte, 300)...) }, true, 300, 0},
 		"a changed byte in the last frame":      {func(b []byte) []byte { b[len(b)-1] ^= 1; return b }, true, -1, 1},
 		"a truncated last frame":                {func(b []byte) []byte { return b[:len(b)-1] }, true, -1, 1},
-		"a changed byte in the first frame":     {func(b []byte) []byte { b[frameHeader+3] ^= 1; return b }, false, 0, 0},
+		"a changed byte in the first frame":     {func(b []byte) []byte { b[frameHeaderSize+3] ^= 1; return b }, false, 0, 0},
 		"a changed length":                      {func(b []byte) []byte { b[1] ^= 1; return b }, false, 0, 0},
 		"other text at the end":                 {func(b []byte) []byte { return append(b, bytes.Repeat([]byte("x"), 300)...) }, false, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			node.addException(risk.KindPhone, phones[0], risk.Deny)
-			first := node.file.size
+			firstFrameSize := node.file.size
 			node.addException(risk.KindPhone, phones[1], risk.Deny)
 			path := node.file.path
-			text, err := os.ReadFile(path)
+			data, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
 			}
-			text = c.damage(text)
+			data = c.damage(data)
 			if c.dropped < 0 {
-				c.dropped = len(text) - int(first)
+				c.dropped = len(data) - int(firstFrameSize)
 			}
-			if err := os.WriteFile(path, text, 0o600); err != nil {
+			if err := os.WriteFile(path, data, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			err = node.open()
-			if (err == nil) != c.canStart || err != nil && !strings.Contains(err.Error(), "exceptions.log: byte ") {
-				t.Fatalf("error %v", err)
+			if (err == nil) != c.wantStart || err != nil && !strings.Contains(err.Error(), "exceptions.log: byte ") {
+				t.Fatalf("open: unexpected result %v", err)
 			}
-			if !c.canStart {
+			if !c.wantStart {
 				return
 			}
 			if want := fmt.Sprintf("file=%s bytes=%d", path, c.dropped); c.dropped == 0 && node.log.Len() > 0 || c.dropped > 0 && !strings.Contains(node.log.String(), want) {
-				t.Errorf("the log says %q; %d bytes were dropped", node.log.String(), c.dropped)
+				t.Errorf("got log %q, want %d dropped bytes", node.log.String(), c.dropped)
 			}
 			node.addException(risk.KindPhone, phones[2], risk.Deny)
 			node.log.Reset()
@@ -142,25 +142,25 @@ func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
 			}
 			for i, phone := range phones {
 				want := "deny"
-				if i == 1 && c.lost > 0 {
+				if i == 1 && c.wantLost > 0 {
 					want = "allow"
 				}
 				if got := node.checkPayee("phone", phone); got.Advice.String() != want {
-					t.Errorf("%s: %s, want %s", phone, got.Advice, want)
+					t.Errorf("%s: got %s, want %s", phone, got.Advice, want)
 				}
 			}
 		})
 	}
 }
 
-// The file is rewritten when most of its changes were replaced by later ones.
+// The file is compacted once most of its changes have been superseded.
 func TestExceptionsFileDoesNotGrowWithEachChange(t *testing.T) {
 	node := newTestNode(t)
-	node.file.rewriteAbove = 2000
+	node.file.rewriteThreshold = 2000
 	for i := range 100 {
-		node.at = node.at.Add(time.Second)
+		node.now = node.now.Add(time.Second)
 		node.addException(risk.KindIP, fmt.Sprintf("203.0.113.0/%d", 24+i%2), risk.Deny)
-		node.file.rewriteAbove = min(node.file.rewriteAbove, 2000)
+		node.file.rewriteThreshold = min(node.file.rewriteThreshold, 2000)
 	}
 	if node.file.size > 2100 {
 		t.Errorf("the file has %d bytes for two exceptions", node.file.size)
@@ -168,13 +168,12 @@ func TestExceptionsFileDoesNotGrowWithEachChange(t *testing.T) {
 	if err := node.open(); err != nil {
 		t.Fatal(err)
 	}
-	if a := node.checkPayee("ip", "203.0.113.1"); a.Advice != risk.Deny || len(node.scopesInUse()) != 2 {
-		t.Errorf("%s, scopes %v", a.Advice, node.scopesInUse())
+	if verdict := node.checkPayee("ip", "203.0.113.1"); verdict.Advice != risk.Deny || len(node.scopesInUse()) != 2 {
+		t.Errorf("got %s and scopes %v, want deny and two scopes", verdict.Advice, node.scopesInUse())
 	}
 }
 
-// An import does not change an exception that a person has made, neither when it adds exceptions nor when
-// it removes them.
+// An import must neither replace nor remove a manually created exception.
 func TestImportKeepsManualExceptions(t *testing.T) {
 	node := newTestNode(t)
 	manual := node.addException(risk.KindPhone, "+8613800138000", risk.Allow)
@@ -187,8 +186,8 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 			t.Errorf("%s changed %d (%v)", name, response.GetChanged(), err)
 		}
 	}
-	if a := node.checkPayee("phone", "+8613800138000"); a.Advice != risk.Allow || len(a.Reasons) != 1 {
-		t.Errorf("%v", a)
+	if verdict := node.checkPayee("phone", "+8613800138000"); verdict.Advice != risk.Allow || len(verdict.Reasons) != 1 {
+		t.Errorf("got %v, want allow with one reason", verdict)
 	}
 	node.removeException(manual)
 	if response, err := keeper.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
@@ -199,7 +198,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 func TestExceptionBatchIsAppliedCompletelyOrNotAtAll(t *testing.T) {
 	node := newTestNode(t)
 	newValidOverride := func() *apiv1.Override {
-		return &apiv1.Override{Kind: "phone", Advice: "deny", Comment: "c", ExpiresAtMs: node.at.Add(time.Hour).UnixMilli(),
+		return &apiv1.Override{Kind: "phone", Advice: "deny", Comment: "c", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli(),
 			Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: make([]byte, 16)}}, Reporter: risk.ID{9}.String()}
 	}
 	for name, c := range map[string]struct {
@@ -218,19 +217,18 @@ func TestExceptionBatchIsAppliedCompletelyOrNotAtAll(t *testing.T) {
 		c.change(batch)
 		_, err := node.PutOverrides(t.Context(), batch)
 		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q", name, err, c.want)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
-	if list := node.overrides(); list != "" {
-		t.Errorf("refused batches have added\n%s", list)
+	if list := node.formatOverrides(); list != "" {
+		t.Errorf("got exceptions from rejected batches:\n%s", list)
 	}
 }
 
-// BenchmarkStartWithAMillionExceptions reads a file of exceptions as a node does at its start. Each
-// change in it has a thousand exceptions.
+// BenchmarkStartWithAMillionExceptions loads a file with 1,000 changes of 1,000 exceptions each.
 func BenchmarkStartWithAMillionExceptions(b *testing.B) {
 	node := newTestNode(b)
-	set, expiry := node.currentSet(), node.at.Add(time.Hour).UnixMilli()
+	set, expiry := node.currentSet(), node.now.Add(time.Hour).UnixMilli()
 	for change := range int64(1000) {
 		c := check.ExceptionChange{Exception: check.Exception{Kind: risk.KindDevice, Advice: risk.Deny, Expires: expiry, Keep: expiry, Changed: change}}
 		for range 1000 {
@@ -238,7 +236,7 @@ func BenchmarkStartWithAMillionExceptions(b *testing.B) {
 		}
 		set, _ = set.With(0, []check.ExceptionChange{c})
 	}
-	if err := node.file.rewrite(node.rewrittenParts(set, 0)); err != nil {
+	if err := node.file.rewrite(node.snapshotParts(set, 0)); err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {
@@ -249,9 +247,9 @@ func BenchmarkStartWithAMillionExceptions(b *testing.B) {
 	b.ReportMetric(float64(node.file.size)/float64(set.Len()), "file-B/exception")
 }
 
-// copyOverrides updates a program's copy of the exceptions. sums has the checksums of the copy. It returns the number
-// of tokens that the copy lacked, and the new checksums.
-func (node *testNode) copyOverrides(sums []uint64) (tokens int, next []uint64) {
+// copyOverrides simulates a client refreshing its copy of the exceptions, whose checksums are sums.
+// It returns the number of tokens received and the new checksums.
+func (node *testNode) copyOverrides(sums []uint64) (tokens int, newSums []uint64) {
 	node.t.Helper()
 	stream := &partCollector{}
 	if err := node.CopyOverrides(&apiv1.ExceptionsRequest{Sums: sums}, stream); err != nil {
@@ -261,40 +259,40 @@ func (node *testNode) copyOverrides(sums []uint64) (tokens int, next []uint64) {
 		for _, g := range part.Groups {
 			tokens += len(g.Tokens) / 16
 		}
-		next = part.Sums
+		newSums = part.Sums
 	}
-	return tokens, next
+	return tokens, newSums
 }
 
 func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 	node := newTestNode(t)
 	tokens, emptySums := node.copyOverrides(nil)
-	if fetched, sums := node.copyOverrides(emptySums); tokens+fetched != 0 || len(emptySums) != 1<<sumBits || sums != nil {
+	if fetched, sums := node.copyOverrides(emptySums); tokens+fetched != 0 || len(emptySums) != 1<<bucketBits || sums != nil {
 		t.Errorf("without exceptions: %d and %d tokens, %d and %d checksums", tokens, fetched, len(emptySums), len(sums))
 	}
-	first := node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
+	exception := node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
 	node.addException(risk.KindPhone, "+8613800138001", risk.Deny)
 	tokens, bothSums := node.copyOverrides(emptySums)
 	if fetched, sums := node.copyOverrides(bothSums); tokens != 2 || fetched != 0 || sums != nil {
-		t.Errorf("%d tokens, then %d with %d checksums; want 2, then none", tokens, fetched, len(sums))
+		t.Errorf("got %d tokens, then %d with %d checksums; want 2, then none", tokens, fetched, len(sums))
 	}
-	node.removeException(first)
+	node.removeException(exception)
 	if tokens, newSums := node.copyOverrides(bothSums); tokens != 0 || len(newSums) == 0 {
 		t.Errorf("after a removal: %d tokens and %d checksums", tokens, len(newSums))
 	}
 	if tokens, _ := node.copyOverrides(nil); tokens != 1 {
-		t.Errorf("%d tokens for a new copy, want 1", tokens)
+		t.Errorf("got %d tokens for a new copy, want 1", tokens)
 	}
 }
 
-// A node that starts before the other nodes of its institution may have old exceptions. The node reports
-// this until another node answers.
+// A node that starts before the institution's other nodes may have outdated exceptions. It raises
+// an alarm until another node responds.
 func TestNodeWithoutPeersReportsOldExceptions(t *testing.T) {
-	type round struct{ asked, answered int }
+	type round struct{ contacted, answered int }
 	for name, c := range map[string]struct {
-		rounds  []round // a second apart
-		isAlone bool    // at the end
-		alarms  int
+		rounds     []round // a second apart
+		isAlone    bool    // at the end
+		wantAlarms int
 	}{
 		"all other nodes are down":                 {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}}, true, 1},
 		"another node answers later":               {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 1}, {2, 0}}, false, 1},
@@ -306,11 +304,11 @@ func TestNodeWithoutPeersReportsOldExceptions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			for _, r := range c.rounds {
-				node.contact.update(node.env, r.asked, r.answered)
-				node.at = node.at.Add(time.Second)
+				node.contact.update(node.env, r.contacted, r.answered)
+				node.now = node.now.Add(time.Second)
 			}
-			if alarms := strings.Count(node.log.String(), "the own exceptions may be old"); alarms != c.alarms || node.contact.isAlone.Load() != c.isAlone {
-				t.Errorf("%d alarms, alone %t", alarms, node.contact.isAlone.Load())
+			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.contact.isAlone.Load() != c.isAlone {
+				t.Errorf("got %d alarms and isAlone = %t", gotAlarms, node.contact.isAlone.Load())
 			}
 		})
 	}

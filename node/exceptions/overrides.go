@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// maxOverrideBatch is the maximum number of exceptions in one message. The API calls an exception,
-	// which is an institution's own advice about an identifier, an override.
+	// maxOverrideBatch is the maximum number of exceptions in one message. An exception, which the
+	// API calls an override, replaces the advice for one identifier at this institution.
 	maxOverrideBatch = 1024
 	// maxOverridesListed is the maximum number of exceptions that ListOverrides returns.
 	maxOverridesListed = 10_000
@@ -49,21 +49,21 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 	return nil
 }
 
-// put adds all exceptions of a list, or none. An exception can come with a listing, for example from an import. It then
-// never replaces a separately made exception that is in force.
-func (k *Keeper) put(list []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
-	for i, override := range list {
+// put atomically adds a list of exceptions. An exception is either manual or accompanies a listing,
+// for example from an import. The latter kind never replaces a manual exception that is in force.
+func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
+	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
-			return nil, invalidError(list, i, err)
+			return nil, invalidError(overrides, i, err)
 		}
 	}
-	return k.changeEach(list, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
-		e.Advice, _ = risk.ParseAdvice(override.Advice) // validateOverride has checked it
+	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
+		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
-		e.Reporter, _ = reporterOf(override)
+		e.Reporter, _ = parseReporter(override)
 		e.Leaf = override.ListedAtLeaf
 		for _, t := range override.Tokens {
-			old := set.Of(keyOf(e.Kind, t))
+			old := set.Of(tokenKey(e.Kind, t))
 			if !e.WithListing() || old == nil || !old.InForce(now) {
 				continue
 			}
@@ -80,33 +80,34 @@ func (k *Keeper) put(list []*apiv1.Override) (*apiv1.OverrideBatchResponse, erro
 	})
 }
 
-func invalidError(list []*apiv1.Override, i int, err error) error {
-	if len(list) > 1 {
+func invalidError(overrides []*apiv1.Override, i int, err error) error {
+	if len(overrides) > 1 {
 		err = fmt.Errorf("overrides[%d].%w", i, err)
 	}
 	return status.Error(codes.InvalidArgument, err.Error())
 }
 
-// changeList collects changes. Tokens of exceptions with the same content share one change.
+// changeList collects changes, grouping the tokens (identifier hashes) of identical exceptions into
+// one change.
 type changeList struct {
-	list    []check.ExceptionChange
+	changes []check.ExceptionChange
 	indexes map[check.Exception]int
 }
 
 func (c *changeList) addToken(e check.Exception, t *apiv1.AskedListing) {
 	e.Epoch = risk.Epoch(t.Epoch)
-	index, isKnown := c.indexes[e]
-	if !isKnown {
-		index = len(c.list)
+	index, ok := c.indexes[e]
+	if !ok {
+		index = len(c.changes)
 		c.indexes[e] = index
-		c.list = append(c.list, check.ExceptionChange{Exception: e})
+		c.changes = append(c.changes, check.ExceptionChange{Exception: e})
 	}
-	c.list[index].Tokens = append(c.list[index].Tokens, risk.Token(t.Token))
+	c.changes[index].Tokens = append(c.changes[index].Tokens, risk.Token(t.Token))
 }
 
-// reporterOf returns the reporter of the listing that an exception came with. Zero means that the
-// exception was made separately.
-func reporterOf(override *apiv1.Override) (risk.ID, error) {
+// parseReporter returns the institution that reported the exception's listing, or zero for a manual
+// exception.
+func parseReporter(override *apiv1.Override) (risk.ID, error) {
 	if override.Reporter == "" {
 		return risk.ID{}, nil
 	}
@@ -117,33 +118,34 @@ func reporterOf(override *apiv1.Override) (risk.ID, error) {
 	return id, nil
 }
 
-func keyOf(kind risk.Kind, t *apiv1.AskedListing) check.Key {
+func tokenKey(kind risk.Kind, t *apiv1.AskedListing) check.Key {
 	return check.Key{Kind: kind, Token: risk.Token(t.Token)}
 }
 
-// changeEach calls edit for each exception of a list. edit adds its changes to the changeList, and reports whether the
-// subject has changed. The answer has the number of changed subjects.
-func (k *Keeper) changeEach(list []*apiv1.Override, edit func(*check.Exceptions, int64, *apiv1.Override, check.Exception, *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
+// changeEach calls edit for each override and applies the result atomically. edit appends to the
+// changeList and reports whether it changed anything. The response counts the overrides for which
+// it did.
+func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(*check.Exceptions, int64, *apiv1.Override, check.Exception, *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
 	response := &apiv1.OverrideBatchResponse{}
 	_, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		changes, changedAt := changeList{indexes: map[check.Exception]int{}}, now
-		for _, override := range list {
-			kind, _ := risk.ParseKind(override.Kind) // for an unknown kind, nothing is stored
+		for _, override := range overrides {
+			kind, _ := risk.ParseKind(override.Kind) // nothing is stored for an unknown kind
 			for _, t := range override.Tokens {
-				// The new change must be later than the last change, even if a node with a fast clock has
-				// made the last change.
-				if old := set.Of(keyOf(kind, t)); old != nil {
+				// The new change must sort after the previous change, even if that came from a node
+				// whose clock is ahead.
+				if old := set.Of(tokenKey(kind, t)); old != nil {
 					changedAt = max(changedAt, old.Changed+1)
 				}
 			}
 		}
-		for _, override := range list {
+		for _, override := range overrides {
 			kind, _ := risk.ParseKind(override.Kind)
 			if edit(set, now, override, check.Exception{Kind: kind, Changed: changedAt, By: k.nodeNumber()}, &changes) {
 				response.Changed++
 			}
 		}
-		return changes.list
+		return changes.changes
 	})
 	return response, err
 }
@@ -160,7 +162,7 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	if err != nil {
 		return err
 	}
-	reporter, err := reporterOf(override)
+	reporter, err := parseReporter(override)
 	if err != nil {
 		return err
 	}
@@ -183,16 +185,16 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	return validateTokens(override)
 }
 
-// validateScope accepts a missing scope, because clients of the first version do not send it.
-func validateScope(kind risk.Kind, m *apiv1.Scope) error {
-	if m == nil {
+// validateScope accepts a missing scope, because clients of the first release send none.
+func validateScope(kind risk.Kind, scope *apiv1.Scope) error {
+	if scope == nil {
 		return nil
 	}
-	if err := wire.KnownFieldsOnly(m); err != nil {
+	if err := wire.KnownFieldsOnly(scope); err != nil {
 		return err
 	}
-	if m.Family > 255 || m.Length > 255 || !wire.ScopeOf(m).FitsKind(kind) {
-		return fmt.Errorf("scope: family %d and length %d do not fit kind %s", m.Family, m.Length, kind)
+	if scope.Family > 255 || scope.Length > 255 || !wire.ScopeOf(scope).FitsKind(kind) {
+		return fmt.Errorf("scope: family %d and length %d do not fit kind %s", scope.Family, scope.Length, kind)
 	}
 	return nil
 }
@@ -229,23 +231,23 @@ func (k *Keeper) RemoveOverrides(_ context.Context, batch *apiv1.OverrideBatch) 
 	return k.remove(batch.Overrides)
 }
 
-// remove ends exceptions. If a reporter is named, it ends only exceptions that came with this reporter's
-// listing.
-func (k *Keeper) remove(list []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
-	for i, override := range list {
+// remove removes exceptions. An override with a Reporter matches only exceptions that accompany
+// that reporter's listing.
+func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
+	for i, override := range overrides {
 		if err := validateTokens(override); err != nil {
-			return nil, invalidError(list, i, err)
+			return nil, invalidError(overrides, i, err)
 		}
 	}
-	return k.changeEach(list, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
+	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
 		e.Keep = now + risk.RetentionMillis
 		for _, t := range override.Tokens {
-			old := set.Of(keyOf(e.Kind, t))
+			old := set.Of(tokenKey(e.Kind, t))
 			switch {
 			case old != nil && old.InForce(now) && (override.Reporter == "" || override.Reporter == old.Reporter.String()):
 				changed = true
 			case old == nil && override.Reporter == "" && e.Kind.Valid():
-				// Another node may have an exception that this one does not know yet.
+				// Record the removal anyway, in case another node has the exception.
 			default:
 				continue
 			}
@@ -257,9 +259,9 @@ func (k *Keeper) remove(list []*apiv1.Override) (*apiv1.OverrideBatchResponse, e
 
 func (k *Keeper) ListOverrides(context.Context, *apiv1.OverridesRequest) (*apiv1.OverridesResponse, error) {
 	response := &apiv1.OverridesResponse{}
-	// Separately made exceptions come first, because there may be a million exceptions that came with listings.
+	// List manual exceptions first, because a million imported exceptions could crowd them out.
 	for _, withListing := range []bool{false, true} {
-		for override := range k.inForce(withListing) {
+		for override := range k.overridesInForce(withListing) {
 			if len(response.Overrides) == maxOverridesListed {
 				return response, nil
 			}
@@ -273,7 +275,7 @@ func (k *Keeper) ListOverrides(context.Context, *apiv1.OverridesRequest) (*apiv1
 func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerStreamingServer[apiv1.OverridesResponse]) error {
 	response := &apiv1.OverridesResponse{}
 	for _, withListing := range []bool{false, true} {
-		for override := range k.inForce(withListing) {
+		for override := range k.overridesInForce(withListing) {
 			if response.Overrides = append(response.Overrides, override); len(response.Overrides) == maxOverrideBatch {
 				if err := stream.Send(response); err != nil {
 					return err
@@ -281,8 +283,8 @@ func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerSt
 				response = &apiv1.OverridesResponse{}
 			}
 		}
-		// Send the separately made exceptions at once. Sorting a million exceptions that came with listings takes long,
-		// and not every client needs them.
+		// Flush the manual exceptions now. Sorting a million imported exceptions is slow, and not
+		// every client waits for them.
 		if err := stream.Send(response); err != nil {
 			return err
 		}
@@ -291,26 +293,26 @@ func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerSt
 	return nil
 }
 
-// inForce yields the exceptions in force, in the order of their changes, with one token each. withListing selects
-// either the exceptions that came with a listing, or the separately made ones.
-func (k *Keeper) inForce(withListing bool) func(func(*apiv1.Override) bool) {
+// overridesInForce yields one Override per token, oldest change first. withListing selects between
+// exceptions that accompany a listing and manual exceptions.
+func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) bool) {
 	set, now := k.currentSet(), k.Now().UnixMilli()
 	tokens := map[*check.Exception][]risk.Token{}
-	var found []*check.Exception
+	var matching []*check.Exception
 	for token, exception := range set.All() {
 		if !exception.InForce(now) || exception.WithListing() != withListing {
 			continue
 		}
 		if tokens[exception] == nil {
-			found = append(found, exception)
+			matching = append(matching, exception)
 		}
 		tokens[exception] = append(tokens[exception], token)
 	}
-	slices.SortStableFunc(found, func(a, b *check.Exception) int {
+	slices.SortStableFunc(matching, func(a, b *check.Exception) int {
 		return cmp.Or(cmp.Compare(a.Changed, b.Changed), cmp.Compare(a.By, b.By), cmp.Compare(a.Expires, b.Expires), cmp.Compare(b.Epoch, a.Epoch))
 	})
 	return func(yield func(*apiv1.Override) bool) {
-		for _, exception := range found {
+		for _, exception := range matching {
 			for _, token := range tokens[exception] {
 				override := &apiv1.Override{Kind: exception.Kind.String(), Advice: exception.Advice.String(), ExpiresAtMs: exception.Expires, Comment: exception.Comment,
 					Tokens: []*apiv1.AskedListing{{Epoch: uint32(exception.Epoch), Token: token[:]}}}

@@ -11,29 +11,29 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// An exception is an institution's own advice about an identifier. Its scope is the number of labels of its
-// domain, or the prefix length of its address range. Clients of the first release do not send it.
+// The scope of an exception is the number of labels in its domain, or the prefix length of its IP
+// range. Clients of the first release do not send a scope.
 func TestExceptionWithoutScopeCoversItsDomain(t *testing.T) {
 	for _, domain := range []string{"shop.example", "shop.evil.example.com", "a.b.c.d.e.f.g.h.shop.example"} {
 		node := newTestNode(t)
-		listingToken, err := node.ring().List(risk.KindDomain, domain)
+		listingToken, err := node.keyring().List(risk.KindDomain, domain)
 		if err != nil {
 			t.Fatal(err)
 		}
-		withoutScope := &apiv1.Override{Kind: "domain", Advice: "deny", Comment: "old", ExpiresAtMs: node.at.Add(time.Hour).UnixMilli(), Tokens: []*apiv1.AskedListing{{Epoch: uint32(listingToken.Epoch), Token: listingToken.Token[:]}}}
+		withoutScope := &apiv1.Override{Kind: "domain", Advice: "deny", Comment: "old", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli(), Tokens: []*apiv1.AskedListing{{Epoch: uint32(listingToken.Epoch), Token: listingToken.Token[:]}}}
 		if _, err := node.PutOverride(t.Context(), withoutScope); err != nil {
 			t.Fatal(err)
 		}
-		if a := node.checkPayee("domain", domain); a.Advice != risk.Deny {
-			t.Errorf("%s is answered with %s", domain, a.Advice)
+		if verdict := node.checkPayee("domain", domain); verdict.Advice != risk.Deny {
+			t.Errorf("%s: got %s, want deny", domain, verdict.Advice)
 		}
 	}
 }
 
 func TestExceptionAppliesWithoutListingOfSameScope(t *testing.T) {
 	for name, c := range map[string]struct {
-		kind           risk.Kind
-		value, checked string
+		kind                risk.Kind
+		value, checkedValue string
 	}{
 		"a range":                     {risk.KindIP, "203.0.113.0/24", "203.0.113.9"},
 		"a single address":            {risk.KindIP, "203.0.113.9", "203.0.113.9"},
@@ -47,12 +47,12 @@ func TestExceptionAppliesWithoutListingOfSameScope(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			node.addException(c.kind, c.value, risk.Deny)
-			if a := node.checkPayee(c.kind.String(), c.checked); a.Advice != risk.Deny {
-				t.Errorf("%s is answered with %s", c.checked, a.Advice)
+			if verdict := node.checkPayee(c.kind.String(), c.checkedValue); verdict.Advice != risk.Deny {
+				t.Errorf("%s: got %s, want deny", c.checkedValue, verdict.Advice)
 			}
-			node.mustOpen() // as after a restart
-			if a := node.checkPayee(c.kind.String(), c.checked); a.Advice != risk.Deny {
-				t.Errorf("after a restart %s is answered with %s", c.checked, a.Advice)
+			node.mustOpen() // restart
+			if verdict := node.checkPayee(c.kind.String(), c.checkedValue); verdict.Advice != risk.Deny {
+				t.Errorf("after a restart %s: got %s, want deny", c.checkedValue, verdict.Advice)
 			}
 		})
 	}
@@ -69,44 +69,45 @@ func TestOldExceptionWithoutScopeIsFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			kind, _ := risk.ParseKind(c.kind)
-			tokens, err := node.ring().Ask(nil, kind, c.value, token.AllScopes())
+			tokens, err := node.keyring().Ask(nil, kind, c.value, token.AllScopes())
 			if err != nil {
 				t.Fatal(err)
 			}
 			text := fmt.Sprintf(`[{"kind": %q, "epoch": 1, "token": %q, "advice": "deny", "expires_at_ms": %d, "comment": "c"}]`,
-				c.kind, risk.ID(tokens[0].Token), node.at.Add(time.Hour).UnixMilli())
+				c.kind, risk.ID(tokens[0].Token), node.now.Add(time.Hour).UnixMilli())
 			if err := os.WriteFile(node.overridesFile(), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			if err := node.open(); err != nil {
 				t.Fatal(err)
 			}
-			if a := node.checkPayee(c.kind, c.value); a.Advice != risk.Deny {
-				t.Errorf("answered with %s", a.Advice)
+			if verdict := node.checkPayee(c.kind, c.value); verdict.Advice != risk.Deny {
+				t.Errorf("got %s, want deny", verdict.Advice)
 			}
 		})
 	}
 }
 
-// An exception has tokens only of the epochs that were open when it was made.
+// An epoch is the lifetime of a hash key. An exception is stored only for the epochs that were open
+// when it was created.
 func TestExceptionsOfOldEpochAreCounted(t *testing.T) {
 	node := newTestNode(t)
 	node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
 	node.addException(risk.KindPhone, "+8613800138001", risk.Deny)
 	if got := node.CountOldEpochOnly(1, 1); got != 0 {
-		t.Errorf("%d exceptions have only old tokens, although there is one epoch", got)
+		t.Errorf("with one epoch: got %d, want 0", got)
 	}
 	node.epochs.Live = append(node.epochs.Live, risk.OpenEpoch{Epoch: 2})
 	if got := node.CountOldEpochOnly(1, 2); got != 2 {
-		t.Errorf("%d exceptions have only old tokens after a new epoch was opened, want 2", got)
+		t.Errorf("after opening a new epoch: got %d, want 2", got)
 	}
 	node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138000")
 	node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138009")
 	if got := node.CountOldEpochOnly(1, 2); got != 1 {
-		t.Errorf("%d exceptions have only old tokens after one was put again and one was added, want 1", got)
+		t.Errorf("after recreating one exception and adding another: got %d, want 1", got)
 	}
-	node.at = node.at.Add(2 * time.Hour)
+	node.now = node.now.Add(2 * time.Hour)
 	if got := node.CountOldEpochOnly(1, 2); got != 0 {
-		t.Errorf("%d exceptions have only old tokens, although all have expired", got)
+		t.Errorf("after expiry: got %d, want 0", got)
 	}
 }

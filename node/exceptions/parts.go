@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// decodePart decodes an ExceptionsPart, which comes from the file or from another node. It has groups: each
-// group is an exception (an institution's own advice about an identifier) with all tokens (keyed hashes of
-// identifiers) that share its fields.
-func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, scopes ownScopes, err error) {
-	for _, m := range part.Scopes {
-		scopes = scopes.union(ownScopes{wire.ScopeOf(m)})
+// decodePart decodes an ExceptionsPart, the unit in which exceptions are stored and replicated. A
+// part consists of groups. Each group holds the fields of one exception and the concatenated tokens
+// (identifier hashes) that it applies to.
+func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, scopes scopeSet, err error) {
+	for _, scope := range part.Scopes {
+		scopes = scopes.union(scopeSet{wire.ScopeOf(scope)})
 	}
 	for _, group := range part.Groups {
 		e := check.Exception{Scope: wire.ScopeOf(group.Scope), Epoch: risk.Epoch(group.Epoch), Expires: group.ExpiresAtMs, Comment: group.Comment,
@@ -33,20 +33,20 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 				return nil, nil, err
 			}
 		}
-		const size = len(risk.Token{})
-		if len(group.Tokens)%size != 0 {
+		const tokenSize = len(risk.Token{})
+		if len(group.Tokens)%tokenSize != 0 {
 			return nil, nil, fmt.Errorf("tokens: %d bytes are no whole number of tokens", len(group.Tokens))
 		}
-		tokens := make([]risk.Token, len(group.Tokens)/size)
+		tokens := make([]risk.Token, len(group.Tokens)/tokenSize)
 		for i := range tokens {
-			tokens[i] = risk.Token(group.Tokens[i*size:])
+			tokens[i] = risk.Token(group.Tokens[i*tokenSize:])
 		}
 		changes = append(changes, check.ExceptionChange{Exception: e, Tokens: tokens})
 	}
-	return changes, scopes.union(scopesIn(changes)), nil
+	return changes, scopes.union(requiredScopes(changes)), nil
 }
 
-// encodeGroup returns a group with the fields of an exception, but without tokens.
+// encodeGroup returns a group for e that has no tokens yet.
 func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	g := &apiv1.ExceptionGroup{Kind: e.Kind.String(), Epoch: uint32(e.Epoch), ExpiresAtMs: e.Expires, Comment: e.Comment,
 		ChangedAtMs: e.Changed, ChangedBy: e.By, KeepUntilMs: e.Keep, ListedAtLeaf: e.Leaf}
@@ -62,75 +62,75 @@ func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	return g
 }
 
-// groupBytes is about the size of a group without its tokens and its comment.
+// groupBytes is the approximate size of a group, excluding its tokens and comment.
 const groupBytes = 100
 
-// partBuilder collects tokens in parts of about frameBytes.
+// partBuilder packs tokens into parts of about targetFrameSize bytes.
 type partBuilder struct {
 	part   *apiv1.ExceptionsPart
 	groups map[*check.Exception]*apiv1.ExceptionGroup
-	bytes  int
+	size   int
 }
 
 // newPartBuilder returns a builder whose first part contains these scopes.
-func newPartBuilder(scopes ownScopes) *partBuilder {
-	p := &partBuilder{part: &apiv1.ExceptionsPart{}, groups: map[*check.Exception]*apiv1.ExceptionGroup{}}
+func newPartBuilder(scopes scopeSet) *partBuilder {
+	builder := &partBuilder{part: &apiv1.ExceptionsPart{}, groups: map[*check.Exception]*apiv1.ExceptionGroup{}}
 	for _, scope := range scopes {
-		p.part.Scopes = append(p.part.Scopes, wire.Scope(scope))
+		builder.part.Scopes = append(builder.part.Scopes, wire.Scope(scope))
 	}
-	return p
+	return builder
 }
 
-// addToken adds a token. If the part is full, addToken returns the part and begins the next one.
-func (p *partBuilder) addToken(token *risk.Token, e *check.Exception) *apiv1.ExceptionsPart {
-	g := p.groups[e]
+// addToken adds a token. If that fills the part, it returns the part and starts a new part.
+// Otherwise it returns nil.
+func (builder *partBuilder) addToken(token *risk.Token, e *check.Exception) *apiv1.ExceptionsPart {
+	g := builder.groups[e]
 	if g == nil {
 		g = encodeGroup(e)
-		p.groups[e] = g
-		p.part.Groups = append(p.part.Groups, g)
-		p.bytes += groupBytes + len(e.Comment)
+		builder.groups[e] = g
+		builder.part.Groups = append(builder.part.Groups, g)
+		builder.size += groupBytes + len(e.Comment)
 	}
 	g.Tokens = append(g.Tokens, token[:]...)
-	if p.bytes += len(token); p.bytes < frameBytes {
+	if builder.size += len(token); builder.size < targetFrameSize {
 		return nil
 	}
-	full := p.part
-	*p = *newPartBuilder(nil)
-	return full
+	fullPart := builder.part
+	*builder = *newPartBuilder(nil)
+	return fullPart
 }
 
-// encodeParts encodes changes and scopes as parts.
-func encodeParts(changes []check.ExceptionChange, scopes ownScopes) iter.Seq[*apiv1.ExceptionsPart] {
+func encodeParts(changes []check.ExceptionChange, scopes scopeSet) iter.Seq[*apiv1.ExceptionsPart] {
 	return func(yield func(*apiv1.ExceptionsPart) bool) {
-		p := newPartBuilder(scopes)
+		builder := newPartBuilder(scopes)
 		for i := range changes {
 			for j := range changes[i].Tokens {
-				if full := p.addToken(&changes[i].Tokens[j], &changes[i].Exception); full != nil && !yield(full) {
+				if fullPart := builder.addToken(&changes[i].Tokens[j], &changes[i].Exception); fullPart != nil && !yield(fullPart) {
 					return
 				}
 			}
 		}
-		if len(p.part.Groups)+len(p.part.Scopes) > 0 {
-			yield(p.part)
+		if len(builder.part.Groups)+len(builder.part.Scopes) > 0 {
+			yield(builder.part)
 		}
 	}
 }
 
-// rewrittenParts yields the content of a rewritten file: all scopes, and all changes that must still be
-// stored.
-func (s *sharedSet) rewrittenParts(set *check.Exceptions, now int64) func(func(*apiv1.ExceptionsPart) error) error {
+// snapshotParts yields the contents of a compacted file: all scopes, and all changes that are still
+// within their retention time.
+func (s *sharedSet) snapshotParts(set *check.Exceptions, now int64) func(func(*apiv1.ExceptionsPart) error) error {
 	return func(yield func(*apiv1.ExceptionsPart) error) error {
-		p := newPartBuilder(s.scopesInUse())
+		builder := newPartBuilder(s.scopesInUse())
 		for token, e := range set.All() {
 			if e.Keep <= now {
 				continue
 			}
-			if full := p.addToken(&token, e); full != nil {
-				if err := yield(full); err != nil {
+			if fullPart := builder.addToken(&token, e); fullPart != nil {
+				if err := yield(fullPart); err != nil {
 					return err
 				}
 			}
 		}
-		return yield(p.part)
+		return yield(builder.part)
 	}
 }

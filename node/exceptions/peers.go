@@ -20,39 +20,42 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The nodes of an institution ask each other every second for the exceptions (the institution's own advice
-// about identifiers) that they lack. They compare checksums, and remember nothing about each other. So it
-// does not matter how long a node was down, or whether it was started with an old file.
+// Every second, each node pulls missing exceptions from the other nodes of its institution.
+// Exceptions are keyed by token, a hash of the identifier that they apply to. Tokens are divided
+// into buckets, and a node fetches the buckets whose checksums differ. The exchange is stateless,
+// so it works no matter how long a node was down or how old its file is.
 
 const (
 	exchangeInterval = time.Second
-	// pauseFactor is the pause after an exchange, as a multiple of the time that the exchange took. So while a million
-	// exceptions are imported, a node does not fetch them again every second.
+	// pauseFactor is the pause after an exchange, as a multiple of the exchange's duration. It
+	// keeps a node from refetching a large import every second.
 	pauseFactor = 10
-	// sumBits is the number of leading bits of a token that select its checksum. So there are 1<<sumBits checksums.
-	sumBits = 10
+	// bucketBits is the number of leading token bits that select the bucket.
+	bucketBits = 10
 )
 
-// tokenSums has the checksums of a set. They are valid until a change in the set is so old that it
-// need not be stored any more, because the checksums leave out such changes.
-type tokenSums struct {
+// checksumCache caches the bucket checksums of a set. Checksums omit changes that are past their
+// retention time, so the cache expires with the first such change.
+type checksumCache struct {
 	set        *check.Exceptions
 	validUntil int64
 	sums       []uint64
 }
 
-func sumIndex(token *risk.Token) int { return int(binary.BigEndian.Uint16(token[:]) >> (16 - sumBits)) }
+func bucketIndex(token *risk.Token) int {
+	return int(binary.BigEndian.Uint16(token[:]) >> (16 - bucketBits))
+}
 
-// computeSums computes the checksums of a set. All versions of the program must compute the same
-// checksums. Otherwise nodes fetch exceptions in vain, but nothing else happens.
-func computeSums(set *check.Exceptions, now int64) tokenSums {
-	s := tokenSums{set: set, validUntil: 1<<63 - 1}
+// computeSums computes the bucket checksums of a set. The algorithm must not change between
+// releases, or nodes would keep refetching the same exceptions.
+func computeSums(set *check.Exceptions, now int64) checksumCache {
+	s := checksumCache{set: set, validUntil: 1<<63 - 1}
 	for token, e := range set.All() {
 		if e.Keep <= now {
 			continue
 		}
 		if s.sums == nil {
-			s.sums = make([]uint64, 1<<sumBits)
+			s.sums = make([]uint64, 1<<bucketBits)
 		}
 		s.validUntil = min(s.validUntil, e.Keep)
 		hash := binary.BigEndian.Uint64(token[:]) ^ uint64(e.Kind)
@@ -60,7 +63,7 @@ func computeSums(set *check.Exceptions, now int64) tokenSums {
 			hash = (hash ^ value) * 0x9e3779b97f4a7c15
 			hash ^= hash >> 32
 		}
-		s.sums[sumIndex(&token)] += hash
+		s.sums[bucketIndex(&token)] += hash
 	}
 	return s
 }
@@ -76,26 +79,26 @@ func (s *sharedSet) currentWithSums() (*check.Exceptions, []uint64) {
 	return s.set, s.sums.sums
 }
 
-// AnswerPeer sends another node of the institution the exceptions that it lacks.
+// AnswerPeer sends another node of the institution the exceptions that it may be missing.
 func (s *sharedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
-	mustBeStored := func(e *check.Exception, now int64) bool { return e.Keep > now }
-	lastPart, _, err := s.sendDiffering(req, newPartBuilder(s.scopesInUse()), mustBeStored, stream.Send)
+	isRetained := func(e *check.Exception, now int64) bool { return e.Keep > now }
+	lastPart, _, err := s.sendDiffering(req, newPartBuilder(s.scopesInUse()), isRetained, stream.Send)
 	if err != nil {
 		return err
 	}
 	return stream.Send(lastPart)
 }
 
-// CopyOverrides updates a client's copy of the exceptions. It leaves out removed exceptions,
-// because the client replaces all tokens of a checksum at once. All nodes have the same checksums,
-// so the client can continue at another node.
+// CopyOverrides refreshes a client's copy of the exceptions. Removed exceptions are omitted,
+// because the client replaces whole buckets. Checksums are the same on all nodes, so the client can
+// fail over to another node.
 func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	lastPart, sums, err := k.sendDiffering(req, newPartBuilder(nil), (*check.Exception).InForce, stream.Send)
 	if err != nil {
 		return err
 	}
 	if len(sums) == 0 {
-		sums = make([]uint64, 1<<sumBits)
+		sums = make([]uint64, 1<<bucketBits)
 	}
 	if !slices.Equal(sums, req.Sums) {
 		lastPart.Sums = sums
@@ -103,14 +106,14 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 	return stream.Send(lastPart)
 }
 
-// sendDiffering sends the exceptions whose checksums differ from the caller's, if isWanted returns true for them. It
-// does not send the last part, but returns it. Usually no checksum differs, and the last part has no exceptions.
+// sendDiffering sends the exceptions that satisfy isWanted and whose bucket checksum differs from
+// req's. The last part is returned instead of sent, and is empty if no checksum differs.
 func (s *sharedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if len(req.Sums) != 0 && len(req.Sums) != 1<<sumBits {
-		return nil, nil, status.Errorf(codes.InvalidArgument, "sums: %d are given; give %d or none", len(req.Sums), 1<<sumBits)
+	if len(req.Sums) != 0 && len(req.Sums) != 1<<bucketBits {
+		return nil, nil, status.Errorf(codes.InvalidArgument, "sums: %d are given; give %d or none", len(req.Sums), 1<<bucketBits)
 	}
 	set, sums := s.currentWithSums()
 	if slices.Equal(req.Sums, sums) {
@@ -118,7 +121,7 @@ func (s *sharedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBui
 	}
 	now := s.Now().UnixMilli()
 	for token, e := range set.All() {
-		index := sumIndex(&token)
+		index := bucketIndex(&token)
 		if !isWanted(e, now) || len(req.Sums) > 0 && len(sums) > 0 && req.Sums[index] == sums[index] {
 			continue
 		}
@@ -131,7 +134,7 @@ func (s *sharedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBui
 	return builder.part, sums, nil
 }
 
-// Run fetches exceptions that only other nodes of the institution have.
+// Run pulls exceptions from the institution's other nodes until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
 	lastWarning := ""
 	for pause := exchangeInterval; env.Pause(ctx, pause); {
@@ -145,9 +148,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 			err = errors.Join(err, fetchErr)
 		}
 		k.contact.update(k.Env, len(siblings), answered)
-		k.ended.refresh(k)
+		k.orphans.refresh(k)
 		pause = max(exchangeInterval, pauseFactor*time.Since(started))
-		// An unavailable node causes no warning, because the exceptions are fetched as soon as it is back.
+		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.
 		if code := status.Code(err); err != nil && code != codes.Unavailable && ctx.Err() == nil && err.Error() != lastWarning {
 			lastWarning = err.Error()
 			k.Log.Warn("exceptions of another node of this institution could not be fetched", "error", err)
@@ -156,26 +159,26 @@ func (k *Keeper) Run(ctx context.Context) error {
 	return nil
 }
 
-// peerContact records whether another node of the institution has answered since this node started. Until then, this
-// node may lack changes that were made while it was down.
+// peerContact tracks whether any other node of the institution has responded since startup. Until
+// then, this node may be missing changes made while it was down.
 type peerContact struct {
-	isAlone      atomic.Bool // there are other nodes, and none has answered yet
-	firstAskedAt time.Time   // when other nodes were first asked
-	hasAnswer    bool
-	hasAlarmed   bool // the alarm was raised
+	isAlone        atomic.Bool // peers exist, but none has responded yet
+	firstContactAt time.Time
+	hasAnswer      bool
+	hasAlarmed     bool
 }
 
-var errMayBeOld = errors.New("the own exceptions may be old: no other node of this institution has answered since this one started, so changes that were made there may be missing here; start another node, or compare risknet override list with your records")
+var errMayBeOutdated = errors.New("the own exceptions may be old: no other node of this institution has answered since this one started, so changes that were made there may be missing here; start another node, or compare risknet override list with your records")
 
-// aloneAlarmDelay is the time that a node waits for an answer before it raises an alarm. So nodes that start together
-// can find each other.
+// aloneAlarmDelay is how long a node waits for a peer before raising an alarm. It gives nodes that
+// start together time to find each other.
 const aloneAlarmDelay = 5 * time.Second
 
-// update records how many nodes were asked in one round, and how many have answered.
-func (c *peerContact) update(e *env.Env, asked, answered int) {
+// update records the outcome of one round of fetches.
+func (c *peerContact) update(e *env.Env, contacted, answered int) {
 	now := e.Now()
-	if asked > 0 && c.firstAskedAt.IsZero() {
-		c.firstAskedAt = now
+	if contacted > 0 && c.firstContactAt.IsZero() {
+		c.firstContactAt = now
 	}
 	switch {
 	case c.hasAnswer:
@@ -185,23 +188,22 @@ func (c *peerContact) update(e *env.Env, asked, answered int) {
 		if c.hasAlarmed {
 			e.Log.Info("another node of this institution has answered; the own exceptions are up to date")
 		}
-	case asked > 0:
+	case contacted > 0:
 		c.isAlone.Store(true)
-		if !c.hasAlarmed && now.Sub(c.firstAskedAt) >= aloneAlarmDelay {
+		if !c.hasAlarmed && now.Sub(c.firstContactAt) >= aloneAlarmDelay {
 			c.hasAlarmed = true
-			e.Log.Error("alarm", "error", errMayBeOld)
+			e.Log.Error("alarm", "error", errMayBeOutdated)
 		}
 	}
 }
 
-// isUnreachable reports whether a node did not answer at all. A node of the first release does not share exceptions,
-// and answers with the code Unimplemented. This counts as an answer.
+// isUnreachable reports whether err means that the peer did not respond. Nodes of the first release
+// respond with Unimplemented, which counts as reachable.
 func isUnreachable(err error) bool {
 	code := status.Code(err)
 	return code == codes.Unavailable || code == codes.DeadlineExceeded || code == codes.Unknown || code == codes.Canceled
 }
 
-// fetchTimeout is how long this node waits until another node has sent its exceptions.
 const fetchTimeout = 30 * time.Second
 
 func (k *Keeper) fetch(ctx context.Context, peer *risk.PutNode) error {
@@ -241,18 +243,18 @@ func (s *sharedSet) merge(part *apiv1.ExceptionsPart) error {
 	return err
 }
 
-// mergeScopes adds scopes that exceptions have had at other nodes.
-func (s *sharedSet) mergeScopes(scopes ownScopes) error {
+// mergeScopes adds the scopes (IP prefix lengths and domain depths) in use at another node.
+func (s *sharedSet) mergeScopes(scopes scopeSet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	known := s.scopesInUse()
-	added := known.union(scopes)[len(known):]
+	current := s.scopesInUse()
+	added := current.union(scopes)[len(current):]
 	if len(added) == 0 {
 		return nil
 	}
 	if err := s.file.appendPart(newPartBuilder(added).part); err != nil {
 		return err
 	}
-	s.useScopes(added)
+	s.addScopes(added)
 	return nil
 }

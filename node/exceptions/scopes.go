@@ -7,47 +7,46 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ownScopes are the scopes that exceptions of this institution have had: prefix lengths of address
-// ranges, and numbers of labels in domains. Checks look up these scopes in addition to the scopes
-// of the network's listings. Otherwise, an exception for a range would count only while the network
-// has a listing of a range with the same length.
+// scopeSet is the set of scopes that this institution's exceptions have ever used. A scope is an IP
+// prefix length or the number of labels in a domain. Checks look up these scopes in addition to
+// those used by the shared blacklist. Otherwise an exception for a /24 would match only while the
+// blacklist also contained some /24.
 //
-// The set only grows, and its size is its version. So a node recognises a client with an old copy of the
-// set by its smaller version. The version must not become smaller after a restart or at another node of the
-// institution. So the set is stored in the file of exceptions, and nodes exchange it.
-type ownScopes []risk.Scope
+// The set only grows, so its size serves as a version number with which a node detects outdated
+// clients. The version must not decrease after a restart or a failover, so the set is persisted and
+// replicated along with the exceptions.
+type scopeSet []risk.Scope
 
-// defaultScopes are used for exceptions without a scope, which clients of the first release send. They are the scopes
-// of a single address, and of domains with two to ten labels.
-var defaultScopes = map[risk.Kind]ownScopes{
+// defaultScopes apply to exceptions from clients of the first release, which send no scope. They
+// cover single addresses and domains of two to ten labels.
+var defaultScopes = map[risk.Kind]scopeSet{
 	risk.KindIP:     {{Family: risk.FamilyIPv4, Length: 32}, {Family: risk.FamilyIPv6, Length: 128}},
 	risk.KindDomain: domainScopes(2, 10),
 }
 
-func domainScopes(from, to uint8) (scopes ownScopes) {
+func domainScopes(from, to uint8) (scopes scopeSet) {
 	for labels := from; labels <= to; labels++ {
 		scopes = append(scopes, risk.Scope{Family: risk.FamilyDomain, Length: labels})
 	}
 	return scopes
 }
 
-// scopesIn returns the scopes that checks must look up to find the exceptions.
-func scopesIn(changes []check.ExceptionChange) (scopes ownScopes) {
+// requiredScopes returns the scopes that checks must look up to find the given exceptions.
+func requiredScopes(changes []check.ExceptionChange) (scopes scopeSet) {
 	for i := range changes {
 		switch c := &changes[i]; {
-		case c.Advice == 0: // removed
+		case c.Advice == 0: // a removal
 		case c.Scope == (risk.Scope{}):
 			scopes = scopes.union(defaultScopes[c.Kind])
 		default:
-			scopes = scopes.union(ownScopes{c.Scope})
+			scopes = scopes.union(scopeSet{c.Scope})
 		}
 	}
 	return scopes
 }
 
-// union returns the set together with more scopes.
-func (s ownScopes) union(more ownScopes) ownScopes {
-	for _, scope := range more {
+func (s scopeSet) union(extra scopeSet) scopeSet {
+	for _, scope := range extra {
 		if !slices.Contains(s, scope) {
 			s = append(slices.Clip(s), scope)
 		}
@@ -58,18 +57,18 @@ func (s ownScopes) union(more ownScopes) ownScopes {
 // ScopesInUse returns the scopes that checks must look up because of the exceptions.
 func (k *Keeper) ScopesInUse() []risk.Scope { return k.scopesInUse() }
 
-func (s *sharedSet) scopesInUse() ownScopes {
-	if known := s.scopes.Load(); known != nil {
-		return *known
+func (s *sharedSet) scopesInUse() scopeSet {
+	if scopes := s.scopes.Load(); scopes != nil {
+		return *scopes
 	}
 	return nil
 }
 
-// useScopes makes all checks look up more scopes. It must be called before checks use exceptions with these scopes. The
-// same is true for listings: see Service.answer in package serving.
-func (s *sharedSet) useScopes(more ownScopes) {
+// addScopes makes checks look up additional scopes. It must be called before exceptions with these
+// scopes become visible to checks. See Service.answer in package serving for the reason.
+func (s *sharedSet) addScopes(extra scopeSet) {
 	old := s.scopesInUse()
-	if scopes := old.union(more); len(scopes) > len(old) {
+	if scopes := old.union(extra); len(scopes) > len(old) {
 		s.scopes.Store(&scopes)
 		s.onNewScopes()
 	}

@@ -20,30 +20,30 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// testNode has the exceptions (the institution's own advice about identifiers) and identity checks of one
-// node, and answers checks with them. It has no listings. Only the test moves its clock.
+// testNode is a node with an empty blacklist and a fake clock. Its checks depend only on its
+// exceptions and identity checks.
 type testNode struct {
 	*Keeper
 	identities *IdentityChecks
 
 	t      testing.TB
 	env    *env.Env
-	at     time.Time
+	now    time.Time
 	log    bytes.Buffer
 	epochs risk.Epochs
 }
 
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	node := &testNode{t: t, at: time.UnixMilli(1_750_000_000_000), epochs: risk.Epochs{Live: []risk.OpenEpoch{{Epoch: 1}}}}
+	node := &testNode{t: t, now: time.UnixMilli(1_750_000_000_000), epochs: risk.Epochs{Live: []risk.OpenEpoch{{Epoch: 1}}}}
 	node.env = &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "member"},
-		Log: slog.New(slog.NewTextHandler(&node.log, nil)), Now: func() time.Time { return node.at },
+		Log: slog.New(slog.NewTextHandler(&node.log, nil)), Now: func() time.Time { return node.now },
 		Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
 	node.mustOpen()
 	return node
 }
 
-// open reads the files, as a node does at its start.
+// open loads the node's files, as at startup.
 func (node *testNode) open() error {
 	checker, err := check.New(check.Config{Now: node.env.Now})
 	if err != nil {
@@ -76,24 +76,23 @@ func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, che
 
 func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
 
-// ring returns a keyring for the open epochs.
-func (node *testNode) ring() *token.Keyring {
+// keyring returns the keys for hashing identifiers into tokens, one key per open epoch.
+func (node *testNode) keyring() *token.Keyring {
 	node.t.Helper()
 	var keys []token.Key
 	for _, e := range node.epochs.Live {
 		keys = append(keys, token.NewKey(e.Epoch, [32]byte{byte(e.Epoch), 31: 9}))
 	}
-	ring, err := token.NewKeyring(keys...)
+	keyring, err := token.NewKeyring(keys...)
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	return ring
+	return keyring
 }
 
-// checkPayee returns the verdict on a payee.
 func (node *testNode) checkPayee(kind, value string) *risk.Verdict {
 	node.t.Helper()
-	parsed, err := risk.ParseKind(kind)
+	parsedKind, err := risk.ParseKind(kind)
 	if err != nil {
 		node.t.Fatal(err)
 	}
@@ -101,19 +100,19 @@ func (node *testNode) checkPayee(kind, value string) *risk.Verdict {
 	for _, scope := range node.ScopesInUse() {
 		scopes.Set(scope)
 	}
-	tokens, err := node.ring().Ask(nil, parsed, value, scopes)
+	tokens, err := node.keyring().Ask(nil, parsedKind, value, scopes)
 	if err != nil {
 		node.t.Fatal(err)
 	}
 	verdict := &risk.Verdict{}
-	node.checker.SetFresh(node.at)
-	if err := node.checker.Check(&check.Query{Subjects: []check.Subject{{Kind: parsed, Role: risk.RolePayee, Asked: tokens}}}, verdict); err != nil {
+	node.checker.SetFresh(node.now)
+	if err := node.checker.Check(&check.Query{Subjects: []check.Subject{{Kind: parsedKind, Role: risk.RolePayee, Asked: tokens}}}, verdict); err != nil {
 		node.t.Fatal(err)
 	}
 	return verdict
 }
 
-// addException makes an exception as a client does, in the newest epoch.
+// addException creates a one-hour exception in the newest epoch.
 func (node *testNode) addException(kind risk.Kind, value string, advice risk.Advice) *apiv1.Override {
 	node.t.Helper()
 	return node.addExceptionFor(kind, value, advice, time.Hour)
@@ -121,11 +120,11 @@ func (node *testNode) addException(kind risk.Kind, value string, advice risk.Adv
 
 func (node *testNode) addExceptionFor(kind risk.Kind, value string, advice risk.Advice, duration time.Duration) *apiv1.Override {
 	node.t.Helper()
-	listingToken, err := node.ring().List(kind, value)
+	listingToken, err := node.keyring().List(kind, value)
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	override := &apiv1.Override{Kind: kind.String(), Advice: advice.String(), Comment: "our own", ExpiresAtMs: node.at.Add(duration).UnixMilli(),
+	override := &apiv1.Override{Kind: kind.String(), Advice: advice.String(), Comment: "our own", ExpiresAtMs: node.now.Add(duration).UnixMilli(),
 		Tokens: []*apiv1.AskedListing{{Epoch: uint32(listingToken.Epoch), Token: listingToken.Token[:]}}}
 	if listingToken.Scope != (risk.Scope{}) {
 		override.Scope = wire.Scope(listingToken.Scope)
@@ -136,16 +135,16 @@ func (node *testNode) addExceptionFor(kind risk.Kind, value string, advice risk.
 	return override
 }
 
-// addExceptionInAllEpochs makes an exception in each open epoch, as a client does.
+// addExceptionInAllEpochs creates a one-hour "deny" exception in every open epoch.
 func (node *testNode) addExceptionInAllEpochs(kind risk.Kind, value string) *apiv1.Override {
 	node.t.Helper()
-	tokens, err := node.ring().Ask(nil, kind, value, token.ScopesInUse{})
+	tokens, err := node.keyring().Ask(nil, kind, value, token.ScopesInUse{})
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	override := &apiv1.Override{Kind: kind.String(), Advice: "deny", Comment: "again", ExpiresAtMs: node.at.Add(time.Hour).UnixMilli()}
-	for _, a := range tokens {
-		override.Tokens = append(override.Tokens, &apiv1.AskedListing{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	override := &apiv1.Override{Kind: kind.String(), Advice: "deny", Comment: "again", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli()}
+	for _, asked := range tokens {
+		override.Tokens = append(override.Tokens, &apiv1.AskedListing{Epoch: uint32(asked.Epoch), Token: asked.Token[:]})
 	}
 	if _, err := node.PutOverride(node.t.Context(), override); err != nil {
 		node.t.Fatal(err)
@@ -160,8 +159,8 @@ func (node *testNode) removeException(override *apiv1.Override) {
 	}
 }
 
-// overrides returns the exceptions as the command `risknet override list` shows them.
-func (node *testNode) overrides() string {
+// formatOverrides returns the node's exceptions as text, one per line.
+func (node *testNode) formatOverrides() string {
 	node.t.Helper()
 	list, err := node.ListOverrides(node.t.Context(), nil)
 	if err != nil {
@@ -174,19 +173,19 @@ func (node *testNode) overrides() string {
 	return text.String()
 }
 
-// partCollector collects the parts that a node sends to another node of its institution.
+// partCollector is a server stream that records the parts sent on it.
 type partCollector struct {
 	grpc.ServerStream
 	parts []*apiv1.ExceptionsPart
 }
 
-func (g *partCollector) Send(part *apiv1.ExceptionsPart) error {
-	g.parts = append(g.parts, part)
+func (c *partCollector) Send(part *apiv1.ExceptionsPart) error {
+	c.parts = append(c.parts, part)
 	return nil
 }
 
-// fetchFrom fetches the exceptions that the node lacks from a peer, as Run does. It returns the number of fetched
-// tokens.
+// fetchFrom pulls missing exceptions from peer, as Run does, and returns the number of tokens
+// received.
 func (node *testNode) fetchFrom(peer *testNode) int {
 	node.t.Helper()
 	_, sums := node.currentWithSums()
