@@ -22,13 +22,15 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// hubDomain is the prefix of the signed bytes, so that a signed question cannot be used as a command.
+// hubDomain prefixes the signed bytes of a question, so that its signature cannot be replayed as a
+// ledger command.
 const hubDomain = "risknet/v1 trials\x00"
 
-// readHubCall decodes a question, and verifies that a key of the hub has signed it recently.
-func (s *Service) readHubCall(m *apiv1.HubQuestion) (*apiv1.HubCall, error) {
+// readHubCall decodes a question from the hub, the institution that publishes the rules. It
+// verifies that the hub signed the question recently.
+func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
-	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", m, call); err != nil {
+	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(call); err != nil {
@@ -40,58 +42,58 @@ func (s *Service) readHubCall(m *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	return call, nil
 }
 
-// dayMillis is the period in which a node answers the hub at most [MostAnswers] times.
+// dayMillis is the window for the [MostAnswers] limit.
 const dayMillis = int64(24 * 60 * 60 * 1000)
 
-// AnswerHub returns counts of the institution's own payments. It records the question and the answer before the answer
-// is sent.
-func (s *Service) AnswerHub(ctx context.Context, m *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
-	call, err := s.readHubCall(m)
+// AnswerHub answers a question from the hub with noisy counts of this institution's payments. It
+// records both the question and the answer before responding.
+func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
+	call, err := s.readHubCall(question)
 	if err != nil {
 		return nil, err
 	}
-	if who := s.Caller(ctx); who.Institution != call.Institution {
-		return nil, status.Errorf(codes.PermissionDenied, "institution: %s of %s has sent a question that was signed for nodes of %s", who.Name, who.Institution, call.Institution)
+	if caller := s.Caller(ctx); caller.Institution != call.Institution {
+		return nil, status.Errorf(codes.PermissionDenied, "institution: %s of %s has sent a question that was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
 	}
 	archive, now := s.answers.Archive, s.Now().UnixMilli()
 	if archive == nil {
 		return nil, status.Error(codes.FailedPrecondition, "keeps no decisions")
 	}
-	before, err := archive.Questions(ctx, now-dayMillis, MostAnswers)
+	recentAnswers, err := archive.Questions(ctx, now-dayMillis, MostAnswers)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
-	if len(before) >= MostAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the most; ask again at %s", MostAnswers, apiv1.Moment(before[len(before)-1].AtMs+dayMillis))
+	if len(recentAnswers) >= MostAnswers {
+		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the most; ask again at %s", MostAnswers, apiv1.Moment(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
 	secret, err := s.loadCrowdSecret()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	crowd, who := Crowd{Secret: secret}, answers.Asker{Institution: s.Institution()}
-	asked := &apiv1.AskedQuestion{AtMs: now, Key: m.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
-	if try := call.Try; try != nil {
-		hash := sha256.Sum256(slices.Concat(try.Source, try.Policy)) // one of them is empty
-		asked.Hash, asked.Source, asked.Policy, asked.FromMs, asked.ToMs = hash[:], try.Source, try.Policy, try.FromMs, try.ToMs
-		if asked.Answer.Trial, err = s.tryRules(ctx, who, try); err != nil {
+	crowd, asker := Crowd{Secret: secret}, answers.Asker{Institution: s.Institution()}
+	record := &apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
+	if tryReq := call.Try; tryReq != nil {
+		hash := sha256.Sum256(slices.Concat(tryReq.Source, tryReq.Policy)) // only one of the two is set
+		record.Hash, record.Source, record.Policy, record.FromMs, record.ToMs = hash[:], tryReq.Source, tryReq.Policy, tryReq.FromMs, tryReq.ToMs
+		if record.Answer.Trial, err = s.tryRules(ctx, asker, tryReq); err != nil {
 			return nil, err
 		}
-		crowd.Trial(asked.Answer.Trial, try.FromMs)
+		crowd.Trial(record.Answer.Trial, tryReq.FromMs)
 	} else {
-		asked.FromMs, asked.ToMs = call.Hits.FromMs, call.Hits.ToMs
-		if asked.Answer.Hits, err = s.countHits(ctx, who, call.Hits); err != nil {
+		record.FromMs, record.ToMs = call.Hits.FromMs, call.Hits.ToMs
+		if record.Answer.Hits, err = s.countHits(ctx, asker, call.Hits); err != nil {
 			return nil, err
 		}
-		crowd.Hits(asked.Answer.Hits, call.Hits.FromMs)
+		crowd.Hits(record.Answer.Hits, call.Hits.FromMs)
 	}
-	if !archive.NoteQuestion(asked) {
+	if !archive.NoteQuestion(record) {
 		return nil, status.Error(codes.FailedPrecondition, "cannot record the question now, so it does not answer; see its log")
 	}
-	return asked.Answer, nil
+	return record.Answer, nil
 }
 
-// loadCrowdSecret returns the secret for [Crowd], and creates it when it is first needed. If we crash before it is on
-// disk, the next question creates another one.
+// loadCrowdSecret returns the secret that seeds the noise in [Crowd], creating it on first use. If
+// we crash before it reaches the disk, the next question creates a new secret.
 func (s *Service) loadCrowdSecret() ([]byte, error) {
 	path := filepath.Join(s.Config.Data, "decisions", "secret")
 	secret, err := os.ReadFile(path)
@@ -106,7 +108,7 @@ func (s *Service) loadCrowdSecret() ([]byte, error) {
 	return secret, nil
 }
 
-// maxQuestions is the highest number of questions on a page.
+// maxQuestions is the maximum page size of ListQuestions.
 const maxQuestions = 100
 
 var errNoQuestions = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub; to read earlier questions, set decisions.keep and decisions.bytes in node.yaml above 0")
@@ -119,9 +121,9 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 	if req.Limit > 0 {
 		limit = int(min(req.Limit, maxQuestions))
 	}
-	out := &apiv1.ListQuestionsResponse{}
+	resp := &apiv1.ListQuestionsResponse{}
 	if archive := s.answers.Archive; archive != nil {
-		list, err := archive.Questions(ctx, 0, limit)
+		questions, err := archive.Questions(ctx, 0, limit)
 		if err != nil {
 			return nil, answers.LookupError(err)
 		}
@@ -129,7 +131,7 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		if err != nil {
 			return nil, answers.LookupError(err)
 		}
-		out.Questions = append(list, daily...)
+		resp.Questions = append(questions, daily...)
 	}
 	if !req.ThisNode && s.Caller(ctx).Role != identity.RoleNode {
 		siblings, err := s.Siblings()
@@ -138,12 +140,12 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 		}
 		ctx, cancel := context.WithTimeout(ctx, answers.SiblingTimeout)
 		defer cancel()
-		s.addQuestions(ctx, siblings, limit, out)
+		s.addSiblingQuestions(ctx, siblings, limit, resp)
 	}
-	if s.answers.Archive == nil && len(out.Questions)+len(out.Unreachable) == 0 && !req.ThisNode { // earlier questions may be on its disk
+	if s.answers.Archive == nil && len(resp.Questions)+len(resp.Unreachable) == 0 && !req.ThisNode { // older questions may still be on disk
 		return nil, errNoQuestions
 	}
-	slices.SortStableFunc(out.Questions, func(a, b *apiv1.AskedQuestion) int { return int(b.AtMs - a.AtMs) })
-	out.Questions = out.Questions[:min(len(out.Questions), limit)]
-	return out, nil
+	slices.SortStableFunc(resp.Questions, func(a, b *apiv1.AskedQuestion) int { return int(b.AtMs - a.AtMs) })
+	resp.Questions = resp.Questions[:min(len(resp.Questions), limit)]
+	return resp, nil
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// BenchmarkTrial tries the starter rules and one more rule on a million answers on disk, without
-// the pauses that a node makes.
+// BenchmarkTrial replays a million recorded payments against the starter rules plus one new rule,
+// without the throttling that a node applies.
 func BenchmarkTrial(b *testing.B) {
-	const answers = 1_000_000
-	archive := recordAnswers(b, answers)
+	const answerCount = 1_000_000
+	archive := recordAnswers(b, answerCount)
 	active, err := rules.Compile(industry.Source)
 	if err != nil {
 		b.Fatal(err)
@@ -30,19 +30,19 @@ func BenchmarkTrial(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	tried, err := rules.Compile(merged.Source)
+	candidate, err := rules.Compile(merged.Source)
 	if err != nil {
 		b.Fatal(err)
 	}
 	b.ResetTimer()
-	started := processorTime(b)
+	started := cpuTime(b)
 	for range b.N {
-		trial := New(active, tried, 5, func(uint32) *rules.Wants { return active.Wants() })
+		trial := New(active, candidate, 5, func(uint32) *rules.Wants { return active.Wants() })
 		walk := &decisions.Walk{Institution: "acme", To: time.Now().UnixMilli() + 1, See: trial.See, More: func(int64) bool { return !trial.Full() }}
 		if _, err := archive.Walk(b.Context(), walk); err != nil {
 			b.Fatal(err)
 		}
-		if result := trial.Result(); result.Reach.Payments.Payments != answers || result.Stopped.All.All.Payments != answers/20 {
+		if result := trial.Result(); result.Reach.Payments.Payments != answerCount || result.Stopped.All.All.Payments != answerCount/20 {
 			b.Fatalf("%v payments, %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
 		}
 		var memory runtime.MemStats
@@ -51,20 +51,21 @@ func BenchmarkTrial(b *testing.B) {
 		b.ReportMetric(float64(memory.HeapAlloc)/(1<<20), "MiB-held")
 		runtime.KeepAlive(trial)
 	}
-	b.ReportMetric((processorTime(b)-started).Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric((cpuTime(b)-started).Seconds()/float64(b.N), "cpu-s/op")
 }
 
-// processorTime returns the processor time of this process, because other processes may use the machine, too.
-func processorTime(b *testing.B) time.Duration {
-	var used syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+// cpuTime returns the CPU time used by this process. Unlike wall time, it is unaffected by other
+// load on the machine.
+func cpuTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		b.Fatal(err)
 	}
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// recordAnswers records answers to payments of four subjects.
-func recordAnswers(b *testing.B, answers int) *decisions.Archive {
+// recordAnswers records allowed payments with four subjects each.
+func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 	logs, err := decisions.Open(b.TempDir(), decisions.Options{Keep: 24 * time.Hour, Bytes: 8 << 30, Now: time.Now})
 	if err != nil {
 		b.Fatal(err)
@@ -80,7 +81,7 @@ func recordAnswers(b *testing.B, answers int) *decisions.Archive {
 	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
 	var turn decisions.Turn
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
-	for i := range answers {
+	for i := range answerCount {
 		if i%10_000 == 0 {
 			if err := logs.Advised.Flush(); err != nil {
 				b.Fatal(err)

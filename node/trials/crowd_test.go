@@ -14,7 +14,7 @@ import (
 
 var crowd = Crowd{Secret: []byte("of one institution")}
 
-// newCount divides payments among payees, the same number for each.
+// newCount returns a count whose payments are spread evenly over the payees.
 func newCount(payments, payees int) *apiv1.Count {
 	c := &apiv1.Count{}
 	for i := range payments {
@@ -25,8 +25,8 @@ func newCount(payments, payees int) *apiv1.Count {
 
 func TestSmallCountIsReportedAsFew(t *testing.T) {
 	for name, c := range map[string]struct {
-		count *apiv1.Count
-		few   bool
+		count   *apiv1.Count
+		wantFew bool
 	}{
 		"no payments":                   {&apiv1.Count{}, true},
 		"one payment":                   {newCount(1, 1), true},
@@ -35,8 +35,8 @@ func TestSmallCountIsReportedAsFew(t *testing.T) {
 		"1,000 payments to 100 payees":  {newCount(1000, 100), false},
 	} {
 		crowd.blurCount(c.count)
-		if few := c.count.Few == 1 && c.count.Payments == 0; few != c.few {
-			t.Errorf("%s: %v", name, c.count)
+		if isFew := c.count.Few == 1 && c.count.Payments == 0; isFew != c.wantFew {
+			t.Errorf("%s: got unexpected count %v", name, c.count)
 		}
 	}
 	dominated := newCount(1000, 100)
@@ -44,7 +44,7 @@ func TestSmallCountIsReportedAsFew(t *testing.T) {
 		addPayment(dominated, uint64(i), 7)
 	}
 	if crowd.blurCount(dominated); dominated.Few != 1 {
-		t.Errorf("a count in which one payee has most payments: %v", dominated)
+		t.Errorf("count dominated by one payee: got %v, want few", dominated)
 	}
 }
 
@@ -65,34 +65,34 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 	if len(reported) < 10 {
 		t.Errorf("400 counts are reported as %d numbers: %v", len(reported), reported)
 	}
-	if other := newCount(2_000, 100); true {
-		Crowd{Secret: []byte("of another")}.blurCount(other)
-		own := newCount(2_000, 100)
-		if crowd.blurCount(own); other.Payments == own.Payments {
+	if otherCount := newCount(2_000, 100); true {
+		Crowd{Secret: []byte("of another")}.blurCount(otherCount)
+		ourCount := newCount(2_000, 100)
+		if crowd.blurCount(ourCount); otherCount.Payments == ourCount.Payments {
 			t.Error("two institutions add the same noise to a count, so each could remove it from the other's count")
 		}
 	}
 }
 
-// Two questions that differ in one payee must not show whether that payee is included. So the count with the payee
-// must often be the lower one.
+// Comparing two counts must not reveal whether a payee is included. So the count with the payee
+// must often come out lower than the count without.
 func TestDifferenceOfCountsHidesPayee(t *testing.T) {
-	lower := 0
+	lowerCount := 0
 	const tries = 1_000
 	for i := range tries {
 		c := Crowd{Secret: fmt.Append(nil, i)}
-		without, with := newCount(2_000, 100), newCount(2_000, 100)
-		for k := range 20 { // each other payee has 20 payments, too
-			addPayment(with, uint64(k+1)*77, 200)
+		withoutPayee, withPayee := newCount(2_000, 100), newCount(2_000, 100)
+		for k := range 20 { // as many as every other payee
+			addPayment(withPayee, uint64(k+1)*77, 200)
 		}
-		c.blurCount(without)
-		c.blurCount(with)
-		if with.Payments < without.Payments {
-			lower++
+		c.blurCount(withoutPayee)
+		c.blurCount(withPayee)
+		if withPayee.Payments < withoutPayee.Payments {
+			lowerCount++
 		}
 	}
-	if lower < tries/5 || lower > tries/2 {
-		t.Errorf("in %d of %d cases the count with an additional payee is lower", lower, tries)
+	if lowerCount < tries/5 || lowerCount > tries/2 {
+		t.Errorf("the count with the extra payee was lower in %d of %d cases, want 20%% to 50%%", lowerCount, tries)
 	}
 }
 

@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-func TestDailyCountsGoOnlyToTheHubAndHaveTheirOwnLimit(t *testing.T) {
+func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	node := newMemberNode(t)
-	stopped := make(chan error)
-	go func() { stopped <- node.service.Run(t.Context()) }()
+	runErr := make(chan error)
+	go func() { runErr <- node.service.Run(t.Context()) }()
 	t.Cleanup(func() {
-		if err := <-stopped; err != nil {
+		if err := <-runErr; err != nil {
 			t.Error(err)
 		}
 	})
@@ -24,55 +24,55 @@ func TestDailyCountsGoOnlyToTheHubAndHaveTheirOwnLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	question := func(key ed25519.PrivateKey) *apiv1.HubQuestion {
-		return &apiv1.HubQuestion{Call: data, Key: publicKeyOf(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))}
+	signedQuestion := func(key ed25519.PrivateKey) *apiv1.HubQuestion {
+		return &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))}
 	}
-	hub, other := callerContext(t, "hub", identity.RoleNode), callerContext(t, "other", identity.RoleNode)
-	node.now = node.now.Add(30 * 24 * time.Hour) // the question is old, and still shows whose nodes are the hub's
-	if _, err := node.service.AnswerHubDaily(other, question(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "signed for nodes of hub") {
-		t.Error("another member with a copy of the question gets", err)
+	hubCtx, otherCtx := callerContext(t, "hub", identity.RoleNode), callerContext(t, "other", identity.RoleNode)
+	node.now = node.now.Add(30 * 24 * time.Hour) // an old signed question still identifies the hub
+	if _, err := node.service.AnswerHubDaily(otherCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "signed for nodes of hub") {
+		t.Error("question replayed by another member: got", err)
 	}
-	if _, err := node.service.AnswerHubDaily(hub, question(node.memberKey)); err == nil || !strings.Contains(err.Error(), "counts of members are only") {
-		t.Error("a question that a member has signed gets", err)
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.memberKey)); err == nil || !strings.Contains(err.Error(), "counts of members are only") {
+		t.Error("question signed by a member: got", err)
 	}
 	for range maxDailyAnswers {
-		if _, err := node.service.AnswerHubDaily(hub, question(node.hubKey1)); err != nil {
+		if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := node.service.AnswerHubDaily(hub, question(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the most") {
-		t.Error("one answer more than allowed gets", err)
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the most") {
+		t.Error("request over the limit: got", err)
 	}
 	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MostAnswers); len(questions) > 0 || err != nil {
 		t.Error("the daily answers count as answers to questions:", questions, err)
 	}
 	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
 	if err != nil || len(list.Questions) != maxDailyAnswers || list.Questions[0].Answer.Refusals == nil {
-		t.Error("the member sees its daily answers as", list, err)
+		t.Error("want the daily answers in the list of questions, got", list, err)
 	}
 	node.now = node.now.Add(61 * 24 * time.Hour)
-	if _, err := node.service.AnswerHubDaily(hub, question(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "more than 90 days ago") {
-		t.Error("a question of 91 days ago gets", err)
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "more than 90 days ago") {
+		t.Error("question signed 91 days ago: got", err)
 	}
 }
 
-func TestHubLearnsNoSmallNumbersOfKnownEnds(t *testing.T) {
-	ofOnePayee := newCount(500, 1)
+func TestSmallOutcomeCountsAreHiddenFromHub(t *testing.T) {
+	singlePayeeCount := newCount(500, 1)
 	for name, c := range map[string]struct {
 		payments, fraud, good *apiv1.Count
-		rows, known           int // known is 0, or the number of ends that has a known share of fraud, in hundreds
+		wantRows, wantKnown   int // wantKnown: payments with a known outcome, in hundreds
 	}{
 		"few refusals":                   {newCount(19, 19), nil, nil, 0, 0},
 		"nothing known":                  {newCount(1000, 100), newCount(0, 1), newCount(3, 3), 1, 0},
 		"many frauds, few good payments": {newCount(1000, 100), newCount(400, 100), newCount(3, 3), 1, 4},
-		"many good payments of one shop": {newCount(1000, 100), newCount(400, 100), ofOnePayee, 1, 0},
+		"many good payments of one shop": {newCount(1000, 100), newCount(400, 100), singlePayeeCount, 1, 0},
 	} {
 		r := &apiv1.RefusalsResult{Reach: &apiv1.Reach{}, Refusals: []*apiv1.Refusals{{Code: 12, Payments: c.payments, Fraud: c.fraud, Good: c.good}}}
-		crowd.refusals(r)
-		if len(r.Refusals) != c.rows {
-			t.Errorf("%s: the hub gets %v", name, r.Refusals)
-		} else if c.rows > 0 && int(r.Refusals[0].Known()+50)/100 != c.known {
-			t.Errorf("%s: the hub learns of %d ends", name, r.Refusals[0].Known())
+		crowd.blurRefusals(r)
+		if len(r.Refusals) != c.wantRows {
+			t.Errorf("%s: got unexpected rows %v", name, r.Refusals)
+		} else if c.wantRows > 0 && int(r.Refusals[0].Known()+50)/100 != c.wantKnown {
+			t.Errorf("%s: got %d known outcomes", name, r.Refusals[0].Known())
 		}
 	}
 }

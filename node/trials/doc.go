@@ -1,20 +1,21 @@
-// Package trials runs rule sets over the earlier answers of an institution's nodes, and adds up the
-// changes:
+// Package trials replays an institution's recorded payments against rule sets, and counts what
+// would change. It also lets the hub, which publishes the rules, collect anonymized counts from the
+// member institutions.
 //
-//   - service.go: trials for the institution itself
-//   - members.go: the hub asks the members
-//   - answer.go: a member answers the hub
-//   - facts.go: the facts that rules could read when an answer was given
-//   - payments.go: merges the answers about one payment
-//   - trial.go: counts payments that another rule set would have stopped
-//   - policy.go: weighs the listings about an earlier payment under another policy
-//   - again.go: answers earlier payments as checks would answer them now
-//   - hits.go: counts the payments for which the active rules held
-//   - refusals.go: counts refused payments by the reason that decided, and how they ended
-//   - refusalcounts.go: adds up the refusals of the institution's nodes
-//   - dailyanswer.go: a member sends its refusals to the hub once a day
-//   - networkrefusals.go: the hub adds up the refusals of all members, and updates its inbox
-//   - stages.go: adds the rules of a set that is in a stage
+//   - service.go: runs trials for the institution itself
+//   - members.go: sends the hub's questions to the members
+//   - answer.go: answers the hub's questions
+//   - facts.go: restores the rule inputs of a recorded decision
+//   - payments.go: merges multiple answers to one payment
+//   - trial.go: counts the payments that another rule set would have stopped
+//   - policy.go: re-weighs a payment's listings under another policy
+//   - again.go: re-evaluates payments against the current state
+//   - hits.go: counts the payments that each active rule matched
+//   - refusals.go: counts refused payments by deciding reason and outcome
+//   - refusalcounts.go: sums refusals across the institution's nodes
+//   - dailyanswer.go: sends a member's refusal counts to the hub
+//   - networkrefusals.go: sums the members' refusal counts at the hub
+//   - stages.go: handles rule sets that are being rolled out in stages
 //   - tally.go: merges the results of several nodes
-//   - crowd.go: changes a result so that another institution may see it
+//   - crowd.go: anonymizes results for other institutions
 package trials

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// readFacts sets facts to the facts that rules could read when a decision was made. It ignores facts that only a later
-// version knows, because rules of this version cannot read them.
+// readFacts fills facts with the inputs that rules saw when decision was made. Facts added in newer
+// releases are ignored, because this release's rules cannot refer to them.
 func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 	facts.Reset()
 	facts.Payment = readPayment(decision.Payment)
@@ -33,15 +33,15 @@ func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 			}
 		}
 	}
-	for _, m := range decision.Facts {
-		if found := findFacts(facts, m.About); found != nil {
-			found.Present = true
-			decodeFacts(m, found)
+	for _, msg := range decision.Facts {
+		if subjectFacts := factsByName(facts, msg.About); subjectFacts != nil {
+			subjectFacts.Present = true
+			decodeFacts(msg, subjectFacts)
 		}
 	}
 }
 
-func findFacts(f *rules.Facts, name string) *rules.About {
+func factsByName(f *rules.Facts, name string) *rules.About {
 	if name == "any" {
 		return &f.Any
 	}
@@ -54,36 +54,36 @@ func findFacts(f *rules.Facts, name string) *rules.About {
 	return nil
 }
 
-// readPayment decodes a payment. A phase or purpose that the check did not have stays zero.
-func readPayment(m *apiv1.Payment) risk.Payment {
-	if m == nil {
+// readPayment decodes a payment. A missing phase or purpose is left as zero.
+func readPayment(msg *apiv1.Payment) risk.Payment {
+	if msg == nil {
 		return risk.Payment{}
 	}
 	var purpose risk.Purpose
-	phase, _ := risk.ParsePhase(m.Phase)
-	if m.Purpose != risk.Purpose(0).String() { // ParsePurpose is slow if it returns an error
-		purpose, _ = risk.ParsePurpose(m.Purpose)
+	phase, _ := risk.ParsePhase(msg.Phase)
+	if msg.Purpose != risk.Purpose(0).String() { // avoid the slow error path of ParsePurpose
+		purpose, _ = risk.ParsePurpose(msg.Purpose)
 	}
-	return risk.Payment{TransactionID: m.TransactionId, Time: m.TimeMs, Amount: m.Amount, Currency: m.Currency, MCC: m.Mcc, Channel: m.Channel,
-		Scene: m.Scene, Country: m.Country, PayerCountry: m.PayerCountry, Phase: phase, Purpose: purpose}
+	return risk.Payment{TransactionID: msg.TransactionId, Time: msg.TimeMs, Amount: msg.Amount, Currency: msg.Currency, MCC: msg.Mcc, Channel: msg.Channel,
+		Scene: msg.Scene, Country: msg.Country, PayerCountry: msg.PayerCountry, Phase: phase, Purpose: purpose}
 }
 
-func decodeFacts(m *apiv1.Facts, facts *rules.About) {
-	facts.Listed, facts.Suspect, facts.Victim, facts.Black, facts.Hint, facts.Watch = m.Listed, m.Suspect, m.Victim, m.Black, m.Hint, m.Watch
-	facts.Level, facts.Reporters, facts.Own = uint8(m.Level), int(m.Reporters), m.Own
-	facts.Confidence, facts.Origins, facts.Authority = int(m.Confidence), int(m.Origins), m.Authority
-	facts.Advice, facts.AtMost = parseAdvice(m.Advice), parseAdvice(m.AtMost)
-	for _, code := range m.Codes[:min(len(m.Codes), rules.MaxCodes)] {
+func decodeFacts(msg *apiv1.Facts, facts *rules.About) {
+	facts.Listed, facts.Suspect, facts.Victim, facts.Black, facts.Hint, facts.Watch = msg.Listed, msg.Suspect, msg.Victim, msg.Black, msg.Hint, msg.Watch
+	facts.Level, facts.Reporters, facts.Own = uint8(msg.Level), int(msg.Reporters), msg.Own
+	facts.Confidence, facts.Origins, facts.Authority = int(msg.Confidence), int(msg.Origins), msg.Authority
+	facts.Advice, facts.AtMost = parseAdvice(msg.Advice), parseAdvice(msg.AtMost)
+	for _, code := range msg.Codes[:min(len(msg.Codes), rules.MaxCodes)] {
 		facts.Codes = append(facts.Codes, uint16(code))
 	}
-	copy(facts.Moves.Count[:], m.Count)
-	copy(facts.Moves.Amount[:], m.Amount)
-	copy(facts.Moves.Parties[:], m.Parties)
-	facts.Moves.Payments, facts.Moves.Mean, facts.Moves.Spread, facts.Moves.Excess = m.HabitPayments, m.HabitMean, m.HabitSpread, m.Excess
-	facts.Moves.Signs = m.Signs
+	copy(facts.Moves.Count[:], msg.Count)
+	copy(facts.Moves.Amount[:], msg.Amount)
+	copy(facts.Moves.Parties[:], msg.Parties)
+	facts.Moves.Payments, facts.Moves.Mean, facts.Moves.Spread, facts.Moves.Excess = msg.HabitPayments, msg.HabitMean, msg.HabitSpread, msg.Excess
+	facts.Moves.Signs = msg.Signs
 }
 
-// parseAdvice returns the advice with a name, or zero for an empty name.
+// parseAdvice parses an advice name. It returns zero for an empty or unknown name.
 func parseAdvice(name string) risk.Advice {
 	if name == "" {
 		return 0
@@ -92,19 +92,18 @@ func parseAdvice(name string) risk.Advice {
 	return advice
 }
 
-// nonRuleAdvice returns the strictest advice in an answer that does not come from the rule set. Such advice comes from
-// listings, from the institution's own exceptions, or from data that the node lacked or could not read. So it is the
-// same under all rule sets.
+// nonRuleAdvice returns the strictest advice in answer that is independent of the rule set. Such
+// advice comes from listings, from exceptions (local overrides), or from stale or unreadable data.
 func nonRuleAdvice(answer *apiv1.CheckResponse) risk.Advice {
 	return max(listingsAdvice(answer), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
 }
 
-// listingsAdvice returns the strictest advice of listings and of the institution's own exceptions.
+// listingsAdvice returns the strictest advice that listings and exceptions contributed to answer.
 func listingsAdvice(answer *apiv1.CheckResponse) risk.Advice {
 	return strictestAdvice(answer, "", risk.ReasonListing, risk.ReasonProtected, risk.ReasonOverride)
 }
 
-// strictestAdvice returns the strictest advice that an answer has for some reasons.
+// strictestAdvice returns the strictest advice among the given reasons of answer.
 func strictestAdvice(answer *apiv1.CheckResponse, reasons ...string) risk.Advice {
 	advice := risk.Allow
 	for _, r := range answer.GetReasons() {

@@ -24,8 +24,8 @@ func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, che
 }
 func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
 
-// A trial must read from the log all facts that rules could read when the payment was checked.
-func TestTrialReadsFactsThatRulesHad(t *testing.T) {
+// Every input that rules saw during a check must be restored exactly from the recorded decision.
+func TestRuleInputsSurviveRecording(t *testing.T) {
 	checker, err := check.New(check.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func TestTrialReadsFactsThatRulesHad(t *testing.T) {
 	defer func() { err = errors.Join(err, logs.Close()) }()
 	archive := decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, nil)
 	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
-	var read rules.Facts
+	var restored rules.Facts
 	rapid.Check(t, func(t *rapid.T) {
 		q := &check.Query{Payment: risk.Payment{TransactionID: "T", Amount: rapid.Int64Range(0, 1<<50).Draw(t, "amount"), Currency: "CNY", MCC: "5411", Channel: "app",
 			Scene: "domestic", Country: "CN", PayerCountry: "HK", Phase: risk.Phase(rapid.IntRange(0, 3).Draw(t, "phase")), Purpose: risk.PurposeAML}}
@@ -56,10 +56,10 @@ func TestTrialReadsFactsThatRulesHad(t *testing.T) {
 			t.Fatal(err)
 		}
 		original := q.Facts()
-		drawAbout(t, &original.Any)
+		drawSubjectFacts(t, &original.Any)
 		for _, s := range q.Subjects {
-			drawAbout(t, &original.ByRole[s.Role])
-			drawAbout(t, &original.ByKind[s.Kind])
+			drawSubjectFacts(t, &original.ByRole[s.Role])
+			drawSubjectFacts(t, &original.ByKind[s.Kind])
 		}
 		answer, buffer, turn := &apiv1.CheckResponse{Advice: "deny"}, decisions.IDText{}, decisions.Turn{}
 		turn.Begin(time.Now())
@@ -70,15 +70,15 @@ func TestTrialReadsFactsThatRulesHad(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		readFacts(d, &read)
-		requireSameFacts(t, "payment", original.Payment, read.Payment)
-		requireSameFacts(t, "any", original.Any, read.Any)
-		requireSameFacts(t, "roles", original.ByRole, read.ByRole)
-		requireSameFacts(t, "kinds", original.ByKind, read.ByKind)
+		readFacts(d, &restored)
+		requireSameFacts(t, "payment", original.Payment, restored.Payment)
+		requireSameFacts(t, "any", original.Any, restored.Any)
+		requireSameFacts(t, "roles", original.ByRole, restored.ByRole)
+		requireSameFacts(t, "kinds", original.ByKind, restored.ByKind)
 	})
 }
 
-func drawAbout(t *rapid.T, facts *rules.About) {
+func drawSubjectFacts(t *rapid.T, facts *rules.About) {
 	facts.Moves = rules.Moves{}
 	if rapid.Bool().Draw(t, "seen") {
 		for i := range facts.Moves.Count {
@@ -96,9 +96,9 @@ func drawAbout(t *rapid.T, facts *rules.About) {
 		AtMost: risk.Advice(rapid.IntRange(0, int(risk.Deny)).Draw(t, "at most"))}
 }
 
-// requireSameFacts compares two facts. An empty list of codes is equal to nil.
-func requireSameFacts[T any](t *rapid.T, name string, original, read T) {
-	for _, facts := range []any{&original, &read} {
+// requireSameFacts fails unless the facts are equal. It treats empty and nil code lists as equal.
+func requireSameFacts[T any](t *rapid.T, name string, original, restored T) {
+	for _, facts := range []any{&original, &restored} {
 		value := reflect.ValueOf(facts).Elem()
 		if value.Kind() != reflect.Array {
 			clearEmptyCodes(value)
@@ -108,8 +108,8 @@ func requireSameFacts[T any](t *rapid.T, name string, original, read T) {
 			clearEmptyCodes(value.Index(i))
 		}
 	}
-	if !reflect.DeepEqual(original, read) {
-		t.Fatalf("%s: rules read\n%+v\nthe trial reads\n%+v", name, original, read)
+	if !reflect.DeepEqual(original, restored) {
+		t.Fatalf("%s: original facts\n%+v\nrestored facts\n%+v", name, original, restored)
 	}
 }
 

@@ -9,19 +9,19 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Hits counts the payments for which the conditions of a set's rules were true, according to earlier
-// answers. Only one goroutine may use it.
+// Hits counts how many recorded payments each rule of a set has matched. It is not safe for
+// concurrent use.
 type Hits struct {
 	payments
-	program        *rules.Program
-	sameConditions func(version uint32) map[string]bool // see NewHits
-	sameByVersion  map[uint32]map[string]bool           // the results of sameConditions
-	ruleIndex      map[string]uint16                    // position in rules, by the rule's id
-	rules          []countedRule
-	marks          []uint16 // marks of the last answer; see marksPerRule
+	program            *rules.Program
+	unchangedRules     func(version uint32) map[string]bool // see NewHits
+	unchangedByVersion map[uint32]map[string]bool           // cached results of unchangedRules
+	ruleIndex          map[string]uint16                    // index in rules, by rule ID
+	rules              []countedRule
+	hitCodes           []uint16 // scratch space for See; see hitCodesPerRule
 
-	staged          uint32            // version of the staged set, which is active only at some institutions
-	stagedRuleIndex map[string]uint16 // positions of its rules in rules, by id and by name in answers
+	stagedVersion   uint32            // the set being rolled out to some institutions
+	stagedRuleIndex map[string]uint16 // index in rules, by rule ID and by ID@VERSION
 }
 
 // countedRule is a row of the result.
@@ -30,10 +30,11 @@ type countedRule struct {
 	mode rules.Mode
 }
 
-// NewHits begins a count. same returns the rules that had the same condition in the rule set of an earlier version. If
-// a rule had another condition, the answers of that version do not count for it.
-func NewHits(program *rules.Program, same func(version uint32) map[string]bool) *Hits {
-	h := &Hits{payments: newPayments(), program: program, sameConditions: same, sameByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
+// NewHits returns a counter for the rules of program. unchanged returns the rules whose condition
+// was the same in an earlier rule set version. Answers from that version count only for those
+// rules.
+func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *Hits {
+	h := &Hits{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {
 		h.ruleIndex[r.ID] = uint16(i)
 		h.rules = append(h.rules, countedRule{r.ID, r.Mode})
@@ -41,65 +42,65 @@ func NewHits(program *rules.Program, same func(version uint32) map[string]bool) 
 	return h
 }
 
-// A mark is the number of a rule, combined with the rule's effect in an answer. marksPerRule is the number of marks for
-// each rule: one for shadow mode, and one for each advice.
-const marksPerRule = uint16(risk.Deny) + 1
+// A hit code packs a rule index and the rule's effect as index*hitCodesPerRule + advice. Advice 0
+// means that the rule matched in shadow mode, without affecting the answer.
+const hitCodesPerRule = uint16(risk.Deny) + 1
 
-// See counts an answer.
+// See counts one recorded answer.
 func (h *Hits) See(decision *apiv1.Decision) error {
 	version := decision.Answer.GetRulesVersion()
-	same, isKnown := h.sameByVersion[version]
-	if !isKnown {
-		same = h.sameConditions(version)
-		h.sameByVersion[version] = same
+	unchanged, cached := h.unchangedByVersion[version]
+	if !cached {
+		unchanged = h.unchangedRules(version)
+		h.unchangedByVersion[version] = unchanged
 	}
-	h.marks = h.marks[:0]
+	h.hitCodes = h.hitCodes[:0]
 	for _, r := range decision.Answer.GetReasons() {
 		if slices.Contains(decision.Answer.BrakedRules, r.Rule) {
-			continue // the brake made the node use the rule of an earlier set
+			continue // the node ran an older version of this rule
 		}
-		if rule, ok := h.ruleIndex[r.Rule]; ok && same[r.Rule] {
-			h.marks = append(h.marks, rule*marksPerRule+uint16(parseAdvice(r.Advice)))
+		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
 		}
-		if rule, ok := h.stagedRuleIndex[r.Rule]; ok && version == h.staged {
-			h.marks = append(h.marks, rule*marksPerRule+uint16(parseAdvice(r.Advice)))
+		if index, ok := h.stagedRuleIndex[r.Rule]; ok && version == h.stagedVersion {
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
 		}
 	}
 	for _, id := range decision.Answer.GetShadow() {
 		if slices.Contains(decision.Answer.BrakedRules, id) {
 			continue
 		}
-		if rule, ok := h.ruleIndex[id]; ok && same[id] {
-			h.marks = append(h.marks, rule*marksPerRule)
+		if index, ok := h.ruleIndex[id]; ok && unchanged[id] {
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule)
 		}
-		if rule, ok := h.stagedRuleIndex[id]; ok && (version == h.staged || strings.Contains(id, "@")) {
-			h.marks = append(h.marks, rule*marksPerRule)
+		if index, ok := h.stagedRuleIndex[id]; ok && (version == h.stagedVersion || strings.Contains(id, "@")) {
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule)
 		}
 	}
-	if entry, _ := h.count(decision, len(h.marks) > 0); entry != nil {
-		entry.activeRules = h.addRules(entry.activeRules, h.marks)
+	if entry, _ := h.countPayment(decision, len(h.hitCodes) > 0); entry != nil {
+		entry.activeRules = h.addRules(entry.activeRules, h.hitCodes)
 	}
 	return nil
 }
 
-// Full reports whether the limit of memory is reached, so that no more answers should come.
+// Full reports whether the memory limit has been reached. The caller should then stop calling See.
 func (h *Hits) Full() bool { return h.isFull() }
 
 // Result returns the counts, with a row for each rule.
 func (h *Hits) Result() *apiv1.HitsResult {
-	out := &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: h.all}, Version: h.program.Version}
+	result := &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: h.total}, Version: h.program.Version}
 	var names []string
 	for a := risk.Allow; a <= risk.Deny; a++ {
 		names = append(names, a.String())
 	}
 	for _, r := range h.rules {
-		out.Rules = append(out.Rules, &apiv1.RuleHits{Rule: r.name, Mode: r.mode.String(), Live: newTally(""), Shadow: newTally(""), ByAdvice: newTallies(names)})
+		result.Rules = append(result.Rules, &apiv1.RuleHits{Rule: r.name, Mode: r.mode.String(), Live: newTally(""), Shadow: newTally(""), ByAdvice: newTallies(names)})
 	}
 	for i := range h.entries {
 		payment, lastRule := &h.entries[i], -1
-		for _, mark := range slices.Backward(h.combinations[payment.activeRules]) { // the strictest advice of a rule first
-			rule, advice := int(mark/marksPerRule), mark%marksPerRule
-			switch hits := out.Rules[rule]; {
+		for _, hitCode := range slices.Backward(h.combinations[payment.activeRules]) { // each rule's strictest advice comes first
+			rule, advice := int(hitCode/hitCodesPerRule), hitCode%hitCodesPerRule
+			switch hits := result.Rules[rule]; {
 			case advice == 0:
 				payment.addTo(hits.Shadow)
 			case rule != lastRule:
@@ -109,5 +110,5 @@ func (h *Hits) Result() *apiv1.HitsResult {
 			}
 		}
 	}
-	return out
+	return result
 }

@@ -14,117 +14,116 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AskMembers sends the hub's question to one node of each institution. If the node does not answer, it tries the next
-// one.
-func (s *Service) AskMembers(ctx context.Context, m *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
-	call, err := s.readHubCall(m)
+// AskMembers sends the hub's question to every other institution and sums the answers. It tries
+// each institution's nodes in turn until a node responds.
+func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
+	call, err := s.readHubCall(question)
 	if err != nil {
 		return nil, err
 	}
-	var p period = call.Hits
+	var timeRange timeRangeRequest = call.Hits
 	if call.Try != nil {
-		p = call.Try
-		if _, err := s.readCandidate(call.Try); err != nil {
+		timeRange = call.Try
+		if _, err := s.parseCandidate(call.Try); err != nil {
 			return nil, err
 		}
 	}
-	if err := validatePeriod(p, s.Now()); err != nil {
+	if err := validateTimeRange(timeRange, s.Now()); err != nil {
 		return nil, err
 	}
-	if err := s.saveQuestion(m); err != nil {
+	if err := s.saveQuestion(question); err != nil {
 		return nil, err
 	}
-	members, err := s.members()
+	nodesByMember, err := s.nodesByMember()
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeLimitFor(ctx, timeLimitOf(p)+2*trialSlack))
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(timeRange)+2*trialSlack))
 	defer cancel()
-	answers, errs := make([]*apiv1.MembersAnswer, len(members)), make([]error, len(members))
+	answers, errs := make([]*apiv1.MembersAnswer, len(nodesByMember)), make([]error, len(nodesByMember))
 	var group sync.WaitGroup
-	for i, nodes := range members {
+	for i, nodes := range nodesByMember {
 		group.Go(func() {
-			answers[i], errs[i] = askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.MembersAnswer, error) { return node.AnswerHub(ctx, m) })
+			answers[i], errs[i] = askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.MembersAnswer, error) { return node.AnswerHub(ctx, question) })
 		})
 	}
 	group.Wait()
-	out := &apiv1.MembersAnswer{Trial: &apiv1.TrialResult{Reach: &apiv1.Reach{}}}
+	result := &apiv1.MembersAnswer{Trial: &apiv1.TrialResult{Reach: &apiv1.Reach{}}}
 	if call.Hits != nil {
-		out = &apiv1.MembersAnswer{Hits: &apiv1.HitsResult{Reach: &apiv1.Reach{}}}
+		result = &apiv1.MembersAnswer{Hits: &apiv1.HitsResult{Reach: &apiv1.Reach{}}}
 	}
 	for i, answer := range answers {
-		name := members[i][0].Institution
+		name := nodesByMember[i][0].Institution
 		if errs[i] != nil {
-			reachOf(out).Missing = append(reachOf(out).Missing, &apiv1.Missing{Name: name, Why: whyMissing(errs[i])})
+			answerReach(result).Missing = append(answerReach(result).Missing, &apiv1.Missing{Name: name, Why: missingReason(errs[i])})
 			continue
 		}
-		addMember(out, answer, name)
+		addMember(result, answer, name)
 	}
-	return out, nil
+	return result, nil
 }
 
-// addMember adds the answer of a member. If a member has few payments in all, such as an auditor, it counts the
-// member as quiet, and leaves out its counts. Otherwise, every count would contain another "few".
-func addMember(out, answer *apiv1.MembersAnswer, name string) {
-	part := reachOf(answer)
-	for _, missing := range part.GetMissing() {
+// addMember adds a member's answer to result. A member with hardly any payments, such as an
+// auditor, is only counted as quiet. Adding its counts would add a meaningless "few" to every row.
+func addMember(result, answer *apiv1.MembersAnswer, name string) {
+	reach := answerReach(answer)
+	for _, missing := range reach.GetMissing() {
 		missing.Name += " of " + name
 	}
-	if part.GetPayments().GetPayments() == 0 {
-		reachOf(out).Quiet++
-		reachOf(out).Missing = append(reachOf(out).Missing, part.GetMissing()...)
+	if reach.GetPayments().GetPayments() == 0 {
+		answerReach(result).Quiet++
+		answerReach(result).Missing = append(answerReach(result).Missing, reach.GetMissing()...)
 		return
 	}
-	join(out, answer)
+	joinAnswers(result, answer)
 }
 
-func reachOf(a *apiv1.MembersAnswer) *apiv1.Reach {
+func answerReach(a *apiv1.MembersAnswer) *apiv1.Reach {
 	if a.Hits != nil {
 		return a.Hits.Reach
 	}
 	return a.GetTrial().GetReach()
 }
 
-// join adds the answer of a member to the sum of all answers.
-func join(into, from *apiv1.MembersAnswer) {
-	if into.Hits != nil && from.Hits != nil {
-		JoinHits(into.Hits, from.Hits)
+func joinAnswers(dst, src *apiv1.MembersAnswer) {
+	if dst.Hits != nil && src.Hits != nil {
+		JoinHits(dst.Hits, src.Hits)
 	}
-	if into.Trial != nil && from.Trial != nil {
-		JoinTrials(into.Trial, from.Trial)
+	if dst.Trial != nil && src.Trial != nil {
+		JoinTrials(dst.Trial, src.Trial)
 	}
 }
 
-// members returns the nodes of each other institution.
-func (s *Service) members() (list [][]*risk.PutNode, err error) {
-	records, err := s.Nodes()
+// nodesByMember returns the nodes of all other institutions, grouped by institution.
+func (s *Service) nodesByMember() (list [][]*risk.PutNode, err error) {
+	allNodes, err := s.Nodes()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	for _, record := range records {
+	for _, record := range allNodes {
 		if record.Institution == s.Institution() {
 			continue
 		}
-		at := slices.IndexFunc(list, func(of []*risk.PutNode) bool { return of[0].Institution == record.Institution })
-		if at < 0 {
-			at, list = len(list), append(list, nil)
+		i := slices.IndexFunc(list, func(nodes []*risk.PutNode) bool { return nodes[0].Institution == record.Institution })
+		if i < 0 {
+			i, list = len(list), append(list, nil)
 		}
-		list[at] = append(list[at], record)
+		list[i] = append(list[i], record)
 	}
 	return list, nil
 }
 
-func (s *Service) addQuestions(ctx context.Context, siblings []*risk.PutNode, limit int, out *apiv1.ListQuestionsResponse) {
-	said, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
+func (s *Service) addSiblingQuestions(ctx context.Context, siblings []*risk.PutNode, limit int, result *apiv1.ListQuestionsResponse) {
+	responses, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: uint32(limit), ThisNode: true})
 	})
 	for i, err := range errs {
 		switch status.Code(err) {
 		case codes.OK:
-			out.Questions = append(out.Questions, said[i].Questions...)
-		case codes.Unimplemented: // an older node, which has answered no questions
+			result.Questions = append(result.Questions, responses[i].Questions...)
+		case codes.Unimplemented: // an older release, which has no questions to list
 		default:
-			out.Unreachable = append(out.Unreachable, siblings[i].Name)
+			result.Unreachable = append(result.Unreachable, siblings[i].Name)
 		}
 	}
 }

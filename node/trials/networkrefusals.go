@@ -18,83 +18,86 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Inbox has the entries that people of the institution read and close.
+// Inbox holds notifications for the institution's staff.
 type Inbox interface {
-	Put(id string, change func(*apiv1.InboxEntry) (happened bool)) error
+	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 	After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool)
 }
 
-// networkRefusals adds up the refusals of all members at the hub. All nodes of the hub have the same records.
+// networkRefusals collects the member institutions' counts of refused payments. It is used at the
+// hub, which publishes the rules. Its records are shared among the hub's nodes.
 type networkRefusals struct {
 	inbox    Inbox
 	records  *shared.Set
-	requests chan chan struct{} // calls that wait for an update; it closes the channel that a call has sent
+	requests chan chan struct{} // each channel received is closed after the next update
 
-	mu     sync.Mutex
-	faults map[string]memberFault // by institution
+	mu       sync.Mutex
+	failures map[string]memberFailure // by institution
 }
 
-// memberFault says why a member has not answered, and when it is asked again.
-type memberFault struct {
+// memberFailure records why a member did not respond and when to retry.
+type memberFailure struct {
 	reason  string
 	retryAt time.Time
 }
 
 const (
-	// questionRecord is the id of the record with the newest question that a key of the hub has signed.
-	questionRecord = "question"
-	// memberPrefix is the prefix of the ids of records with the refusals of a member.
+	// questionRecordID identifies the record that holds the hub's latest signed question.
+	questionRecordID = "question"
+	// memberPrefix is the ID prefix of the records that hold each member's latest answer.
 	memberPrefix = "member/"
 
-	// memberInterval is how often a member is asked.
-	memberInterval = 24 * time.Hour
-	// memberRetry is the time between two attempts if a member does not answer.
-	memberRetry = time.Hour
-	// memberRetention is how long the last answer of a member counts if there is no newer one.
+	// memberInterval is how often each member is polled.
+	memberInterval   = 24 * time.Hour
+	memberRetryDelay = time.Hour
+	// memberRetention is how long a member's latest answer stays in the sum.
 	memberRetention = 7 * 24 * time.Hour
-	// networkInterval is how often a node of the hub looks for members that it has to ask.
+	// networkInterval is how often a hub node looks for members that are due to be polled.
 	networkInterval = 10 * time.Minute
-	// networkPatience is how long a call waits for members that are asked at that moment.
-	networkPatience = 10 * time.Second
-	// maxQuestionProof is the maximum size of a question that is stored. A question with a large rule set is larger.
+	// maxUpdateWait is how long networkSum waits for an update to finish.
+	maxUpdateWait = 10 * time.Second
+	// maxQuestionProof is the size limit for a stored question. Questions that include a large rule
+	// set exceed it and are not stored.
 	maxQuestionProof = 256 << 10
 )
 
-// OpenNetwork opens the refusals of the network. Only the hub's nodes have any. Call it before [Service.Run].
+// OpenNetwork opens the records of the members' refusal counts, which are empty except on hub
+// nodes. Call it before [Service.Run].
 func (s *Service) OpenNetwork(records *shared.Store, inbox Inbox) (err error) {
-	n := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), faults: map[string]memberFault{}}
-	if n.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, RemovedRetention: 2 * memberRetention}); err == nil {
-		s.network = n
+	network := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
+	if network.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, RemovedRetention: 2 * memberRetention}); err == nil {
+		s.network = network
 	}
 	return err
 }
 
-// saveQuestion stores a signed question. The hub's nodes send it to the members to show that they are the hub's.
-func (s *Service) saveQuestion(m *apiv1.HubQuestion) error {
-	if s.network == nil || len(m.Call) > maxQuestionProof {
+// saveQuestion stores a question signed by the hub. Hub nodes later present it to members as proof
+// that they act for the hub.
+func (s *Service) saveQuestion(question *apiv1.HubQuestion) error {
+	if s.network == nil || len(question.Call) > maxQuestionProof {
 		return nil
 	}
-	data, err := m.MarshalVT()
+	data, err := question.MarshalVT()
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return s.network.records.Put(shared.Record{ID: questionRecord, Value: string(data), EndsAt: s.Now().Add(questionProofAge).UnixMilli()})
+	return s.network.records.Put(shared.Record{ID: questionRecordID, Value: string(data), EndsAt: s.Now().Add(maxProofAge).UnixMilli()})
 }
 
-// savedQuestion returns the newest signed question. It returns nil if this node does not belong to the hub, or if
-// nobody at the hub has asked the members yet.
+// savedQuestion returns the latest signed question. It returns nil if this is not a hub node, or if
+// the hub has not asked a question yet.
 func (s *Service) savedQuestion() *apiv1.HubQuestion {
 	if s.network == nil {
 		return nil
 	}
 	question := &apiv1.HubQuestion{}
-	if r, ok := s.network.records.Get(questionRecord); !ok || question.UnmarshalVT([]byte(r.Value)) != nil {
+	if r, ok := s.network.records.Get(questionRecordID); !ok || question.UnmarshalVT([]byte(r.Value)) != nil {
 		return nil
 	}
 	return question
 }
 
-// runNetwork asks the members once a day, until the context ends.
+// runNetwork polls each member once a day until ctx is done.
 func (s *Service) runNetwork(ctx context.Context) {
 	if s.network == nil {
 		return
@@ -122,25 +125,25 @@ func (s *Service) runNetwork(ctx context.Context) {
 	}
 }
 
-// retryUnreachable lets the next update ask the members again that could not be reached. A person waits for the sum, and
-// these members may be back.
-func (n *networkRefusals) retryUnreachable() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for name, fault := range n.faults {
-		if fault.reason == unreachable {
-			n.faults[name] = memberFault{reason: fault.reason}
+// retryUnreachable makes the next update retry unreachable members immediately. It is called when a
+// user is waiting for the sum.
+func (network *networkRefusals) retryUnreachable() {
+	network.mu.Lock()
+	defer network.mu.Unlock()
+	for name, failure := range network.failures {
+		if failure.reason == unreachableReason {
+			network.failures[name] = memberFailure{reason: failure.reason}
 		}
 	}
 }
 
-// updateNetwork asks the members whose answer is older than a day, and updates the inbox.
+// updateNetwork polls the members that are due and updates the inbox.
 func (s *Service) updateNetwork(ctx context.Context) error {
 	question := s.savedQuestion()
 	if question == nil {
 		return nil
 	}
-	members, err := s.members()
+	members, err := s.nodesByMember()
 	if err != nil {
 		return err
 	}
@@ -154,131 +157,131 @@ func (s *Service) updateNetwork(ctx context.Context) error {
 		}
 	}
 	group.Wait()
-	return errors.Join(append(errs, s.updateEntries(s.sumOfMembers(members)))...)
+	return errors.Join(append(errs, s.updateEntries(s.sumMembers(members)))...)
 }
 
-// isDue reports whether it is time to ask a member.
+// isDue reports whether a member should be polled now.
 func (s *Service) isDue(institution string) bool {
-	last, isKnown := s.network.records.Get(memberPrefix + institution)
+	record, ok := s.network.records.Get(memberPrefix + institution)
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()
-	isFresh := isKnown && s.Now().Sub(time.UnixMilli(last.ChangedAt)) < memberInterval
-	return !isFresh && !s.Now().Before(s.network.faults[institution].retryAt)
+	isFresh := ok && s.Now().Sub(time.UnixMilli(record.ChangedAt)) < memberInterval
+	return !isFresh && !s.Now().Before(s.network.failures[institution].retryAt)
 }
 
-// updateMember asks a member for its refusals, and stores its answer.
+// updateMember fetches and stores a member's refusal counts.
 func (s *Service) updateMember(ctx context.Context, nodes []*risk.PutNode, question *apiv1.HubQuestion) error {
-	n, name := s.network, nodes[0].Institution
+	network, name := s.network, nodes[0].Institution
 	answer, err := askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.RefusalsResult, error) {
 		return node.AnswerHubDaily(ctx, question)
 	})
-	n.mu.Lock()
+	network.mu.Lock()
 	if err != nil {
-		n.faults[name] = memberFault{whyMissing(err), s.Now().Add(memberRetry)}
+		network.failures[name] = memberFailure{missingReason(err), s.Now().Add(memberRetryDelay)}
 	} else {
-		delete(n.faults, name)
+		delete(network.failures, name)
 	}
-	n.mu.Unlock()
+	network.mu.Unlock()
 	if err != nil {
-		return nil // the sum names the member and the reason
+		return nil // sumMembers reports the failure
 	}
 	data, err := answer.MarshalVT()
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return n.records.Put(shared.Record{ID: memberPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberRetention).UnixMilli()})
+	return network.records.Put(shared.Record{ID: memberPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberRetention).UnixMilli()})
 }
 
-// networkSum returns the sum of all members. It is nil if this node has no saved question. Members whose answer is
-// older than a day are asked first. If this takes long, networkSum returns the sum without them.
+// networkSum returns the refusal counts summed over all members, or nil if there is no saved
+// question. It first triggers an update and waits up to maxUpdateWait for it.
 func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error) {
 	if s.savedQuestion() == nil {
 		return nil, nil
 	}
-	patience, cancel := context.WithTimeout(ctx, timeLimitFor(ctx, networkPatience))
+	waitCtx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, maxUpdateWait))
 	defer cancel()
 	updated := make(chan struct{})
 	select {
 	case s.network.requests <- updated:
 		select {
 		case <-updated:
-		case <-patience.Done():
+		case <-waitCtx.Done():
 		}
-	case <-patience.Done():
+	case <-waitCtx.Done():
 	}
-	members, err := s.members()
+	members, err := s.nodesByMember()
 	if err != nil {
 		return nil, err
 	}
-	return s.sumOfMembers(members), nil
+	return s.sumMembers(members), nil
 }
 
-// sumOfMembers adds up the last answers of all members, for the rules of the active set.
-func (s *Service) sumOfMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
+// sumMembers sums the members' latest answers, omitting rules that are no longer active.
+func (s *Service) sumMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
 	sum := &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
-	byCode := map[uint32]uint32{} // number of members with a row for a code
+	membersByCode := map[uint32]uint32{} // members that reported each listing code
 	for _, nodes := range members {
-		name, part := nodes[0].Institution, &apiv1.RefusalsResult{}
-		r, isKnown := s.network.records.Get(memberPrefix + name)
-		if !isKnown || part.UnmarshalVT([]byte(r.Value)) != nil {
+		name, memberResult := nodes[0].Institution, &apiv1.RefusalsResult{}
+		r, ok := s.network.records.Get(memberPrefix + name)
+		if !ok || memberResult.UnmarshalVT([]byte(r.Value)) != nil {
 			s.network.mu.Lock()
-			reason := cmp.Or(s.network.faults[name].reason, "has not answered yet")
+			reason := cmp.Or(s.network.failures[name].reason, "has not answered yet")
 			s.network.mu.Unlock()
 			sum.Reach.Missing = append(sum.Reach.Missing, &apiv1.Missing{Name: name, Why: reason})
 			continue
 		}
-		for _, missing := range part.Reach.GetMissing() {
+		for _, missing := range memberResult.Reach.GetMissing() {
 			missing.Name += " of " + name
 		}
-		if part.Reach.GetPayments().GetPayments() == 0 { // see addMember
+		if memberResult.Reach.GetPayments().GetPayments() == 0 { // see addMember
 			sum.Reach.Quiet++
-			sum.Reach.Missing = append(sum.Reach.Missing, part.Reach.GetMissing()...)
+			sum.Reach.Missing = append(sum.Reach.Missing, memberResult.Reach.GetMissing()...)
 			continue
 		}
-		for _, row := range part.Refusals {
+		for _, row := range memberResult.Refusals {
 			if row.Rule == "" {
-				byCode[row.Code]++
+				membersByCode[row.Code]++
 			}
 		}
-		joinRefusals(sum, part)
+		joinRefusals(sum, memberResult)
 	}
 	for _, row := range sum.Refusals {
-		if row.Rule == "" { // the other members have few refusals or none
-			row.Payments.Few += sum.Reach.Institutions - byCode[row.Code]
+		if row.Rule == "" { // members without this row had few refusals or none
+			row.Payments.Few += sum.Reach.Institutions - membersByCode[row.Code]
 		}
 	}
-	keepRefusals(sum, s.isCurrentGroup())
+	keepRefusals(sum, s.currentRowFilter())
 	stripRefusals(sum)
 	return sum
 }
 
-// refusesGood is the kind of the inbox entries about rules that refuse mostly good customers.
-const refusesGood = "rule_refuses_good_customers"
+// refusesGoodKind is the inbox entry kind for a rule that mostly refuses legitimate customers.
+const refusesGoodKind = "rule_refuses_good_customers"
 
-// updateEntries makes an entry for each rule whose refusals are mostly good customers, and closes the entries of rules
-// that have changed or are better now.
+// updateEntries creates an inbox entry for each rule that mostly refuses legitimate customers, and
+// closes the entries that no longer apply.
 func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
-	prefix, refusingGood := strings.ReplaceAll(refusesGood, "_", "-")+"-", map[string]bool{}
+	prefix, flagged := strings.ReplaceAll(refusesGoodKind, "_", "-")+"-", map[string]bool{}
 	for _, row := range sum.Refusals {
 		if row.Rule == "" || !row.IsMostlyWrong() {
 			continue
 		}
-		refusingGood[prefix+row.Rule] = true
-		if err := s.network.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (happened bool) {
-			happened = e.What == "" || e.Outcome == endedOutcome
-			e.What, e.Rules, e.Refusals, e.Outcome = refusesGood, []string{row.Rule}, row, ""
-			return happened
+		flagged[prefix+row.Rule] = true
+		if err := s.network.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (needsAction bool) {
+			needsAction = e.What == "" || e.Outcome == endedOutcome
+			e.What, e.Rules, e.Refusals, e.Outcome = refusesGoodKind, []string{row.Rule}, row, ""
+			return needsAction
 		}); err != nil {
 			return err
 		}
 	}
-	open, _ := s.network.inbox.After(0, maxEntries, nil)
-	for _, e := range open {
-		if e.What != refusesGood || e.Outcome == endedOutcome || refusingGood[e.Id] {
+	entries, _ := s.network.inbox.After(0, maxEntries, nil)
+	for _, e := range entries {
+		if e.What != refusesGoodKind || e.Outcome == endedOutcome || flagged[e.Id] {
 			continue
 		}
-		if err := s.network.inbox.Put(e.Id, func(now *apiv1.InboxEntry) bool {
-			now.State, now.Outcome = "done", endedOutcome
+		if err := s.network.inbox.Put(e.Id, func(entry *apiv1.InboxEntry) bool {
+			entry.State, entry.Outcome = "done", endedOutcome
 			return false
 		}); err != nil {
 			return fmt.Errorf("%s: %w", e.Id, err)
@@ -288,27 +291,27 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 }
 
 const (
-	// endedOutcome is the outcome of an entry whose rule has changed, or refuses the right payments again.
+	// endedOutcome marks an entry whose rule has been changed or has become accurate again.
 	endedOutcome = "ended"
-	// maxEntries is more than an inbox has.
+	// maxEntries exceeds the size of any inbox.
 	maxEntries = 1 << 20
 )
 
-// askMember tries the nodes of one institution until one answers. It stops at an error that the other nodes would
-// return, too. If none answers, it returns the error of the first one.
+// askMember tries an institution's nodes in turn until a call succeeds. It gives up early on errors
+// that every node would return. On failure it returns the first error.
 func askMember[Out any](ctx context.Context, s *Service, nodes []*risk.PutNode, call func(apiv1.TrialsClient) (Out, error)) (answer Out, err error) {
 	for _, node := range nodes {
-		conn, failed := s.Dial(node)
-		if failed == nil {
-			answer, failed = call(apiv1.NewTrialsClient(conn))
+		conn, nodeErr := s.Dial(node)
+		if nodeErr == nil {
+			answer, nodeErr = call(apiv1.NewTrialsClient(conn))
 		}
-		if failed == nil {
+		if nodeErr == nil {
 			return answer, nil
 		}
 		if err == nil {
-			err = failed
+			err = nodeErr
 		}
-		if code := status.Code(failed); ctx.Err() != nil || code != codes.Unavailable && code != codes.Unimplemented && code != codes.FailedPrecondition {
+		if code := status.Code(nodeErr); ctx.Err() != nil || code != codes.Unavailable && code != codes.Unimplemented && code != codes.FailedPrecondition {
 			break
 		}
 	}

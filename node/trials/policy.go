@@ -11,88 +11,88 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// policies finds out which advice the listings of earlier payments have under the active sharing policy,
-// and under another policy that somebody tries.
+// policyComparison computes the advice for earlier payments under the active policy and under a
+// candidate policy. A policy determines how much weight each blacklist listing carries.
 //
-// A policy decides how much each listing weighs. An answer has only the total weight of its listings. So
-// the listings are read from the state, and first weighed under the policy of the answer. If the weight is
-// the same as in the answer, the state still has the listings and the precision of the reporters from the
-// time of the answer. Only then are the listings weighed under the other policies.
-type policies struct {
-	past   *check.PastListings
-	known  map[uint32]*risk.Policy // the policies of answers, by version
-	active *risk.Policy
-	tried  *risk.Policy
+// A recorded answer contains only the total weight, so the individual listings must be read from
+// the current state. They may have changed since. As a safeguard, they are first weighed under the
+// policy of the original answer, and are used only if that reproduces the answer.
+type policyComparison struct {
+	past      *check.PastListings
+	byVersion map[uint32]*risk.Policy // policies that earlier answers may have used
+	active    *risk.Policy
+	candidate *risk.Policy
 
 	query check.Query
 }
 
-// NewPolicyTrial returns a trial of a policy, with the active rules. known has the policies that earlier
-// answers may be based on. The first policy in it is active.
-func NewPolicyTrial(active *rules.Program, tried *risk.Policy, examples int, past *check.PastListings, known ...*risk.Policy) *Trial {
+// NewPolicyTrial returns a trial of a candidate policy under the active rules. knownPolicies lists
+// the policies that earlier answers may have used, starting with the active policy.
+func NewPolicyTrial(active *rules.Program, candidate *risk.Policy, examples int, past *check.PastListings, knownPolicies ...*risk.Policy) *Trial {
 	t := New(active, active, examples, nil)
-	t.policies = &policies{past: past, known: map[uint32]*risk.Policy{}, active: known[0], tried: tried}
-	for _, p := range slices.Backward(known) {
-		t.policies.known[p.Version] = p
+	t.policies = &policyComparison{past: past, byVersion: map[uint32]*risk.Policy{}, active: knownPolicies[0], candidate: candidate}
+	for _, p := range slices.Backward(knownPolicies) {
+		t.policies.byVersion[p.Version] = p
 	}
 	return t
 }
 
-// adviceUnderPolicies returns the advice for a payment under the active policy and under the tried one. known is false
-// if the node cannot find out which listings led to the answer.
-func (t *Trial) adviceUnderPolicies(d *apiv1.Decision) (activeAdvice, triedAdvice risk.Advice, known bool) {
+// adviceUnderPolicies returns a payment's advice under the active and the candidate policy. ok is
+// false if the listings behind the original answer cannot be reconstructed.
+func (t *Trial) adviceUnderPolicies(decision *apiv1.Decision) (activeAdvice, triedAdvice risk.Advice, ok bool) {
 	p := t.policies
-	if !d.Answer.GetListed() { // without listings, all policies have the same result
-		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(d.Answer))
+	if !decision.Answer.GetListed() { // without listings, the policy is irrelevant
+		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(decision.Answer))
 		return activeAdvice, activeAdvice, true
 	}
-	if !p.readListings(d, &t.facts) {
-		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(d.Answer))
+	if !p.readListings(decision, &t.facts) {
+		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(decision.Answer))
 		return activeAdvice, activeAdvice, false
 	}
-	activeAdvice = t.active.decide(&t.facts, p.apply(p.active, d.Answer, &t.facts))
-	return activeAdvice, t.tried.decide(&t.facts, p.apply(p.tried, d.Answer, &t.facts)), true
+	activeAdvice = t.active.decide(&t.facts, p.apply(p.active, decision.Answer, &t.facts))
+	return activeAdvice, t.candidate.decide(&t.facts, p.apply(p.candidate, decision.Answer, &t.facts)), true
 }
 
-// readListings reads the listings about an answered payment, and reports whether they lead to the same answer again.
-func (p *policies) readListings(d *apiv1.Decision, facts *rules.Facts) bool {
-	if !queryOf(d, facts, &p.query) || p.past.Read(&p.query, d.AtMs, d.Answer.Size) != nil {
+// readListings loads the listings for a recorded payment, and reports whether they reproduce the
+// recorded answer.
+func (p *policyComparison) readListings(decision *apiv1.Decision, facts *rules.Facts) bool {
+	if !restoreQuery(decision, facts, &p.query) || p.past.Read(&p.query, decision.AtMs, decision.Answer.Size) != nil {
 		return false
 	}
 	version := p.active.Version
-	if weights := d.Answer.Weights; len(weights) > 0 {
+	if weights := decision.Answer.Weights; len(weights) > 0 {
 		version = weights[0].Policy
 	}
-	if policy := p.known[version]; policy != nil {
-		return p.reproduces(policy, d.Answer, facts)
+	if policy := p.byVersion[version]; policy != nil {
+		return p.reproduces(policy, decision.Answer, facts)
 	}
-	for _, policy := range p.known { // after a rollback, an earlier policy has a new version
-		if p.reproduces(policy, d.Answer, facts) {
+	for _, policy := range p.byVersion { // a rollback gives an old policy a new version
+		if p.reproduces(policy, decision.Answer, facts) {
 			return true
 		}
 	}
 	return false
 }
 
-// reproduces reports whether the listings that were read last lead to this answer under a policy.
-func (p *policies) reproduces(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) bool {
+// reproduces reports whether the loaded listings yield answer under policy.
+func (p *policyComparison) reproduces(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) bool {
 	verdict, weighedFacts := p.past.Weigh(policy)
 	return p.listingsAdvice(verdict) == listingsAdvice(answer) && sameWeights(verdict.Weights, answer.Weights) && sameFacts(weighedFacts, facts)
 }
 
-// queryOf sets q to the query of an answered payment. It returns false if a newer program has answered a
-// query with a kind or role that this program does not know.
-func queryOf(d *apiv1.Decision, facts *rules.Facts, q *check.Query) bool {
-	var isKnown bool
+// restoreQuery rebuilds the query of a recorded decision in q. It returns false if the decision
+// uses a kind or role from a newer release.
+func restoreQuery(decision *apiv1.Decision, facts *rules.Facts, q *check.Query) bool {
+	var ok bool
 	q.Payment = facts.Payment
-	q.Subjects, isKnown = AppendSubjects(q.Subjects[:0], d)
-	return isKnown
+	q.Subjects, ok = AppendSubjects(q.Subjects[:0], decision)
+	return ok
 }
 
-// AppendSubjects appends the subjects of an answered payment. It returns false if this program does not know the kind or
-// role of one of them.
-func AppendSubjects(subjects []check.Subject, d *apiv1.Decision) ([]check.Subject, bool) {
-	for _, s := range d.Subjects {
+// AppendSubjects appends the subjects of a recorded decision. It returns false if a subject has a
+// kind or role unknown to this release.
+func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check.Subject, bool) {
+	for _, s := range decision.Subjects {
 		kind, kindErr := risk.ParseKind(s.Kind)
 		role, roleErr := risk.ParseRole(s.Role)
 		if kindErr != nil || roleErr != nil {
@@ -100,38 +100,37 @@ func AppendSubjects(subjects []check.Subject, d *apiv1.Decision) ([]check.Subjec
 		}
 		subject := check.Subject{Kind: kind, Role: role}
 		for _, token := range s.Tokens {
-			asked := risk.Asked{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
+			parsed := risk.Asked{Kind: kind, Scope: wire.ScopeOf(token.Scope), Epoch: risk.Epoch(token.Epoch)}
 			if token.Kind != "" {
-				if asked.Kind, kindErr = risk.ParseKind(token.Kind); kindErr != nil {
+				if parsed.Kind, kindErr = risk.ParseKind(token.Kind); kindErr != nil {
 					return subjects, false
 				}
 			}
-			if copy(asked.Token[:], token.Token) != len(asked.Token) {
+			if copy(parsed.Token[:], token.Token) != len(parsed.Token) {
 				return subjects, false
 			}
-			subject.Asked = append(subject.Asked, asked)
+			subject.Asked = append(subject.Asked, parsed)
 		}
 		subjects = append(subjects, subject)
 	}
 	return subjects, true
 }
 
-// apply weighs the listings that were read last under a policy, and puts the result into the facts that
-// rules read. It returns the strictest advice that does not come from a rule.
-func (p *policies) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
+// apply weighs the loaded listings under policy and updates facts accordingly. It returns the
+// strictest advice that does not come from a rule.
+func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
 	verdict, weighedFacts := p.past.Weigh(policy)
-	compareFacts(weighedFacts, facts, func(from, to *rules.About) bool {
-		codes, moves, present := append(to.Codes[:0], from.Codes...), to.Moves, to.Present
-		*to = *from
-		to.Codes, to.Moves, to.Present = codes, moves, present
+	zipFacts(weighedFacts, facts, func(src, dst *rules.About) bool {
+		codes, velocity, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
+		*dst = *src
+		dst.Codes, dst.Moves, dst.Present = codes, velocity, present
 		return true
 	})
 	return max(p.listingsAdvice(verdict), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
 }
 
-// listingsAdvice returns the strictest advice of listings and exceptions, without reasons that are about
-// unreadable fields of the query.
-func (p *policies) listingsAdvice(verdict *risk.Verdict) risk.Advice {
+// listingsAdvice returns the strictest advice in verdict, ignoring reasons about unreadable input.
+func (p *policyComparison) listingsAdvice(verdict *risk.Verdict) risk.Advice {
 	advice := risk.Allow
 	for i := range verdict.Reasons {
 		if r := &verdict.Reasons[i]; r.Rule != risk.ReasonInput {
@@ -141,16 +140,16 @@ func (p *policies) listingsAdvice(verdict *risk.Verdict) risk.Advice {
 	return advice
 }
 
-func sameWeights(weights []risk.SubjectWeight, weighedFacts []*apiv1.Weight) bool {
-	return slices.EqualFunc(weights, weighedFacts, func(w risk.SubjectWeight, m *apiv1.Weight) bool {
+func sameWeights(weights []risk.SubjectWeight, recorded []*apiv1.Weight) bool {
+	return slices.EqualFunc(weights, recorded, func(w risk.SubjectWeight, m *apiv1.Weight) bool {
 		return int32(w.Subject) == m.Subject && uint32(w.Confidence) == m.Confidence && uint32(w.Origins) == m.Origins &&
 			w.Authority == m.Authority && w.AtMost.String() == m.AtMost && w.ReviewDue == m.ReviewDue
 	})
 }
 
-// sameFacts reports whether rules read the same facts about listings.
+// sameFacts reports whether a and b agree on all facts about listings.
 func sameFacts(a, b *rules.Facts) bool {
-	return compareFacts(a, b, func(a, b *rules.About) bool {
+	return zipFacts(a, b, func(a, b *rules.About) bool {
 		if !a.Listed && !b.Listed {
 			return true
 		}
@@ -161,15 +160,15 @@ func sameFacts(a, b *rules.Facts) bool {
 	})
 }
 
-// compareFacts calls compare with the facts that a and b have about the same subjects. It stops if compare returns
-// false, and then returns false, too.
-func compareFacts(a, b *rules.Facts, compare func(a, b *rules.About) bool) bool {
-	isSame := compare(&a.Any, &b.Any)
+// zipFacts calls visit for each pair of corresponding subject facts in a and b. It stops and
+// returns false as soon as visit returns false.
+func zipFacts(a, b *rules.Facts, visit func(a, b *rules.About) bool) bool {
+	ok := visit(&a.Any, &b.Any)
 	for i := range a.ByRole {
-		isSame = isSame && compare(&a.ByRole[i], &b.ByRole[i])
+		ok = ok && visit(&a.ByRole[i], &b.ByRole[i])
 	}
 	for i := range a.ByKind {
-		isSame = isSame && compare(&a.ByKind[i], &b.ByKind[i])
+		ok = ok && visit(&a.ByKind[i], &b.ByKind[i])
 	}
-	return isSame
+	return ok
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// policyNode answers checks from a ledger, keeps the answers, and tries policies on them.
+// policyNode answers and records checks, so that other policies can be tried on them. A policy
+// determines how much weight each blacklist listing carries.
 type policyNode struct {
 	*ledgertest.Ledger
 	t       *testing.T
@@ -60,12 +61,12 @@ func newPolicyNode(t *testing.T) *policyNode {
 	return node
 }
 
-func (node *policyNode) absorb(cut store.Cut) {
+func (node *policyNode) absorb(tx store.Cut) {
 	if err := node.keys.Refresh(node.Store); err != nil {
 		node.t.Error(err)
 	}
-	batch := serving.BatchOf(cut)
-	if cut.PolicyChanged {
+	batch := serving.BatchOf(tx)
+	if tx.PolicyChanged {
 		policy, err := node.Store.Policy()
 		if err != nil {
 			node.t.Error(err)
@@ -85,15 +86,15 @@ func (node *policyNode) reportPhone(reporter ledgertest.Author, phone string) ri
 	return node.Report(reporter, 2, tokens[0].Token)
 }
 
-// checkPayment moves the clock by a minute, checks a payment to a phone, and expects an advice.
-func (node *policyNode) checkPayment(number, phone, want string) {
+// checkPayment advances the clock by a minute, checks a payment to phone, and verifies the advice.
+func (node *policyNode) checkPayment(transactionID, phone, want string) {
 	node.t.Helper()
 	node.At = node.At.Add(time.Minute)
 	node.checker.SetFresh(node.At)
-	answer, err := node.service.Answer(node.t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: number, Amount: 9900, Currency: "CNY", Phase: "in"},
+	answer, err := node.service.Answer(node.t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: transactionID, Amount: 9900, Currency: "CNY", Phase: "in"},
 		Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}}}, identity.Identity{Institution: "member", Name: "gateway"})
 	if err != nil || answer.Advice != want {
-		node.t.Fatalf("%s: %v, %v; want %s", number, answer, err, want)
+		node.t.Fatalf("%s: %v, %v; want %s", transactionID, answer, err, want)
 	}
 }
 
@@ -102,7 +103,7 @@ func (node *policyNode) setPolicy(change func(*risk.Policy)) {
 	node.Apply(node.Hub, &risk.SetPolicy{Policy: *node.changedPolicy(change)}, nil, nil)
 }
 
-// changedPolicy returns the active policy with a change, as the next version.
+// changedPolicy returns a modified copy of the active policy with the next version number.
 func (node *policyNode) changedPolicy(change func(*risk.Policy)) *risk.Policy {
 	next := *node.checker.Load().Policy()
 	next.Version++
@@ -110,7 +111,7 @@ func (node *policyNode) changedPolicy(change func(*risk.Policy)) *risk.Policy {
 	return &next
 }
 
-// tryPolicy runs a changed policy over all answers.
+// tryPolicy replays all recorded answers under a modified policy.
 func (node *policyNode) tryPolicy(change func(*risk.Policy), outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	node.t.Helper()
 	service := &Service{checker: node.checker, state: node.Store}
@@ -121,7 +122,6 @@ func (node *policyNode) tryPolicy(change func(*risk.Policy), outcomes ...*apiv1.
 	return node.runTrial(trial, outcomes...)
 }
 
-// runTrial passes all answers to a trial.
 func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	node.t.Helper()
 	archive := decisions.NewArchive(node.logs, "n1", func() int64 { return node.At.UnixMilli() }, nil)
@@ -141,13 +141,13 @@ func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome
 
 const phoneOfGoodPayee, phoneOfFraudster, phoneNeverListed, phoneListedLater = "13800138000", "13800138001", "13800138002", "13800138003"
 
-func setMild(p *risk.Policy)   { p.StepUp, p.Hold = 600, 600 } // one report of tier 2 has no effect
-func setStrict(p *risk.Policy) { p.StepUp, p.Hold = 350, 500 }
+func makeLenient(p *risk.Policy) { p.StepUp, p.Hold = 600, 600 } // a single report stops nothing
+func makeStrict(p *risk.Policy)  { p.StepUp, p.Hold = 350, 500 }
 
-func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, stopped, released, unknown uint64) {
+func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, wantStopped, wantReleased, wantUnknown uint64) {
 	node.t.Helper()
-	if got.Stopped.All.All.Payments != stopped || got.Released.All.All.Payments != released || got.Unknown.Payments != unknown {
-		node.t.Errorf("%s: %d payments stopped, %d released, %d unknown; want %d, %d, %d", name, got.Stopped.All.All.Payments, got.Released.All.All.Payments, got.Unknown.Payments, stopped, released, unknown)
+	if got.Stopped.All.All.Payments != wantStopped || got.Released.All.All.Payments != wantReleased || got.Unknown.Payments != wantUnknown {
+		node.t.Errorf("%s: got %d payments stopped, %d released, %d unknown; want %d, %d, %d", name, got.Stopped.All.All.Payments, got.Released.All.All.Payments, got.Unknown.Payments, wantStopped, wantReleased, wantUnknown)
 	}
 }
 
@@ -159,38 +159,39 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	node.checkPayment("fraud", phoneOfFraudster, "step_up")
 	node.checkPayment("other", phoneNeverListed, "allow")
 	outcomes := []*apiv1.PaymentOutcome{newOutcome("good", "confirmed_good", node.At.UnixMilli()), newOutcome("fraud", "confirmed_fraud", node.At.UnixMilli())}
-	result := node.tryPolicy(setMild, outcomes...)
+	result := node.tryPolicy(makeLenient, outcomes...)
 	node.wantCounts("a milder policy", result, 0, 2, 0)
 	if all := result.Released.All; all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || result.Reach.Payments.Payments != 3 || result.Passing.Payments != 1 {
 		t.Errorf("a milder policy: %v", result)
 	}
-	node.wantCounts("the active policy", node.tryPolicy(setStrict), 0, 0, 0)
+	node.wantCounts("the active policy", node.tryPolicy(makeStrict), 0, 0, 0)
 
-	node.setPolicy(setMild)
+	node.setPolicy(makeLenient)
 	node.checkPayment("good-2", phoneOfGoodPayee, "observe")
-	result = node.tryPolicy(setStrict, newOutcome("good-2", "confirmed_good", node.At.UnixMilli()))
-	node.wantCounts("a stricter policy", result, 3, 0, 0) // answers under the former policy are weighed again under the active one
+	result = node.tryPolicy(makeStrict, newOutcome("good-2", "confirmed_good", node.At.UnixMilli()))
+	node.wantCounts("a stricter policy", result, 3, 0, 0) // includes the answers given under the old policy
 	if result.Stopped.All.ConfirmedGood.Payments != 1 || len(result.Examples) != 3 || result.Examples[0].TransactionId != "good-2" || result.Examples[0].Advice != "step_up" {
 		t.Errorf("a stricter policy: %v", result)
 	}
 }
 
-// A fraud is often the reason why its payee was listed later. That listing could not have stopped the fraud, so it
-// must not count.
+// A payee is often listed because of an earlier fraud. That listing could not have stopped the
+// fraud, so the trial must ignore it.
 func TestPolicyTrialUsesListingsInForceAtPayment(t *testing.T) {
 	node := newPolicyNode(t)
-	node.setPolicy(setMild)
+	node.setPolicy(makeLenient)
 	node.checkPayment("before", phoneListedLater, "allow")
 	id := node.reportPhone(node.Members[0], phoneListedLater)
 	node.checkPayment("after", phoneListedLater, "observe")
 	node.reportPhone(node.Members[1], phoneListedLater)
 	node.checkPayment("confirmed", phoneListedLater, "deny")
-	node.wantCounts("with a second report after the payment", node.tryPolicy(setStrict), 1, 0, 0)
+	node.wantCounts("with a second report after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftWithdrawn, id)
-	node.wantCounts("with the first report withdrawn after the payment", node.tryPolicy(setStrict), 1, 0, 0)
+	node.wantCounts("with the first report withdrawn after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 }
 
-// The data of a listing that was an error is destroyed. Then its weight under another policy is unknown.
+// A listing that is lifted as an error has its data destroyed, so its weight under another policy
+// is unknown.
 func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node := newPolicyNode(t)
 	id := node.reportPhone(node.Members[0], phoneOfGoodPayee)
@@ -198,30 +199,30 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node.checkPayment("1", phoneOfGoodPayee, "step_up")
 	node.checkPayment("2", phoneOfFraudster, "step_up")
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftError, id)
-	result := node.tryPolicy(setMild)
+	result := node.tryPolicy(makeLenient)
 	node.wantCounts("with a destroyed listing, and less weight for its reporter", result, 0, 1, 1)
 	if result.Passing.Payments != 0 {
-		t.Errorf("%d of the stopped payments pass", result.Passing.Payments)
+		t.Errorf("got %d passing payments, want 0", result.Passing.Payments)
 	}
 	setTierWeight := func(tier2 uint16) func(*risk.Policy) { return func(p *risk.Policy) { p.Tiers[2] = tier2 } }
 	node.setPolicy(setTierWeight(520))
 	node.checkPayment("3", phoneOfFraudster, "step_up")
 	node.setPolicy(setTierWeight(530))
-	node.wantCounts("with answers under the former policy", node.tryPolicy(setMild), 0, 2, 1)
+	node.wantCounts("with answers under the former policy", node.tryPolicy(makeLenient), 0, 2, 1)
 	node.setPolicy(setTierWeight(540))
-	node.wantCounts("with answers under a policy that is not stored any more", node.tryPolicy(setMild), 0, 1, 2)
+	node.wantCounts("with answers under a policy that is not stored any more", node.tryPolicy(makeLenient), 0, 1, 2)
 	node.setPolicy(setTierWeight(520))
-	node.wantCounts("with the values of that policy active again", node.tryPolicy(setMild), 0, 2, 1)
+	node.wantCounts("with the values of that policy active again", node.tryPolicy(makeLenient), 0, 2, 1)
 }
 
-// Rules read facts about listings, and the policy influences these facts.
+// The policy affects rules too, because rules can read the weight of listings.
 func TestPolicyTrialRunsActiveRules(t *testing.T) {
 	node := newPolicyNode(t)
-	node.setPolicy(setMild)
+	node.setPolicy(makeLenient)
 	node.reportPhone(node.Members[0], phoneOfFraudster)
 	node.checkPayment("1", phoneOfFraudster, "observe")
 	active := compileRules(t, "sure step_up payee.confidence >= 400", "surer step_up payee.confidence >= 501")
-	result := node.runTrial(NewPolicyTrial(active, node.changedPolicy(setStrict), 5, node.checker.NewPastListings(), node.checker.Load().Policy()))
+	result := node.runTrial(NewPolicyTrial(active, node.changedPolicy(makeStrict), 5, node.checker.NewPastListings(), node.checker.Load().Policy()))
 	if got, want := formatChange(result.Stopped), "1; sure 1; step_up 1; none 1; below 100 1"; got != want {
 		t.Errorf("stopped: %s\nwant     %s", got, want)
 	}

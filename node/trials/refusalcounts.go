@@ -21,8 +21,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// CountRefusals counts the refusals of the institution by their deciding reason, and how they ended. At the hub, it
-// also returns the sum of all members.
+// CountRefusals counts the institution's refused payments, by deciding reason and by outcome. At
+// the hub, it also returns the sum over all member institutions.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	asker, err := s.answers.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {
@@ -31,58 +31,58 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if asker.IsNode { // another node of the institution adds the result to its own
+	if asker.IsNode { // a sibling node wants the raw counts for merging
 		return s.countRefusals(ctx, asker)
 	}
 	if req.DecisionId != "" {
-		return s.countRefusalsLike(ctx, asker, req)
+		return s.countSimilarRefusals(ctx, asker, req)
 	}
-	var network *apiv1.RefusalsResult
+	var networkTotal *apiv1.RefusalsResult
 	if asker.Institution == s.Institution() {
-		if network, err = s.networkSum(ctx); err != nil {
+		if networkTotal, err = s.networkSum(ctx); err != nil {
 			return nil, err
 		}
 	}
-	out, err := s.countRefusals(ctx, asker)
-	if network != nil && errors.Is(err, answers.ErrDecisionsOff) { // nodes of the hub may keep no decisions
-		out, err = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}, nil
+	result, err := s.countRefusals(ctx, asker)
+	if networkTotal != nil && errors.Is(err, answers.ErrDecisionsOff) { // hub nodes need not record decisions
+		result, err = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	keepRefusals(out, s.isCurrentGroup())
-	stripRefusals(out)
-	out.Network = network
-	return out, nil
+	keepRefusals(result, s.currentRowFilter())
+	stripRefusals(result)
+	result.Network = networkTotal
+	return result, nil
 }
 
-// countRefusalsLike counts the refusals like one answer.
-func (s *Service) countRefusalsLike(ctx context.Context, asker answers.Asker, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
+// countSimilarRefusals counts the refusals with the same deciding reason as req.DecisionId.
+func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Asker, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	d, err := s.answers.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: req.DecisionId, ThisNode: req.ThisNode, Institution: req.Institution})
 	if err != nil {
 		return nil, err
 	}
-	group, ok := groupOfRefusal(d.Answer, s.newRuleConditions())
+	wantGroup, ok := classifyRefusal(d.Answer, s.newRuleConditions())
 	if !ok {
 		return &apiv1.RefusalsResult{}, nil
 	}
-	out, err := s.countRefusals(ctx, asker)
+	result, err := s.countRefusals(ctx, asker)
 	if err != nil {
 		return nil, err
 	}
-	keepRefusals(out, func(row *apiv1.Refusals) bool { return isLike(row, group) })
-	stripRefusals(out)
-	return out, nil
+	keepRefusals(result, func(row *apiv1.Refusals) bool { return matchesGroup(row, wantGroup) })
+	stripRefusals(result)
+	return result, nil
 }
 
-// keepRefusals removes all other rows.
+// keepRefusals removes the rows for which isWanted returns false.
 func keepRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool) {
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(row *apiv1.Refusals) bool { return !isWanted(row) })
 }
 
-// isCurrentGroup returns a function that reports whether a row is about listings, or about a rule with the condition
-// that the rule has in the active set.
-func (s *Service) isCurrentGroup() func(*apiv1.Refusals) bool {
+// currentRowFilter returns a filter that accepts rows about listings, and rows about rules whose
+// condition is unchanged in the active set.
+func (s *Service) currentRowFilter() func(*apiv1.Refusals) bool {
 	conditions := map[string]string{}
 	if program := s.checker.Load().Program; program != nil {
 		for _, r := range program.Rules() {
@@ -92,12 +92,12 @@ func (s *Service) isCurrentGroup() func(*apiv1.Refusals) bool {
 	return func(row *apiv1.Refusals) bool { return row.Rule == "" || conditions[row.Rule] == string(row.Condition) }
 }
 
-// newRuleConditions returns a function that reads each rule set only once.
+// newRuleConditions returns a ruleConditions that caches each rule set.
 func (s *Service) newRuleConditions() ruleConditions {
 	byVersion := map[uint32]map[string]string{}
 	return func(version uint32) map[string]string {
-		if known, ok := byVersion[version]; ok {
-			return known
+		if cached, ok := byVersion[version]; ok {
+			return cached
 		}
 		conditions := map[string]string{}
 		byVersion[version] = conditions
@@ -123,160 +123,163 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Asker) (*apiv
 			return nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeLimitFor(ctx, maxTrialSeconds*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, maxTrialSeconds*time.Second))
 	defer cancel()
 	var parts []*apiv1.RefusalsResult
 	var errs []error
-	var group sync.WaitGroup
-	group.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		parts, errs = env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
 			return apiv1.NewTrialsClient(conn).CountRefusals(ctx, &apiv1.CountRefusalsRequest{ThisNode: true, Institution: asker.Institution})
 		})
 	})
-	out, err := s.refusals.get(ctx, s, asker.Institution)
-	group.Wait()
+	result, err := s.refusals.get(ctx, s, asker.Institution)
+	wg.Wait()
 	if err != nil && (!errors.Is(err, answers.ErrDecisionsOff) || !slices.Contains(errs, nil)) {
 		return nil, err
 	}
-	if out == nil { // this node keeps no decisions, and another one does
-		out = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
+	if result == nil { // only other nodes record decisions
+		result = &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
 	}
 	for i, part := range parts {
 		if errs[i] != nil {
-			out.Reach.Missing = append(out.Reach.Missing, &apiv1.Missing{Name: siblings[i].Name, Why: whyMissing(errs[i])})
+			result.Reach.Missing = append(result.Reach.Missing, &apiv1.Missing{Name: siblings[i].Name, Why: missingReason(errs[i])})
 			continue
 		}
-		joinRefusals(out, part)
+		joinRefusals(result, part)
 	}
-	out.Reach.Institutions = 1
-	return out, nil
+	result.Reach.Institutions = 1
+	return result, nil
 }
 
-// refusalCounter counts the refusals of this node in the background, because that takes seconds if there are millions.
-// It remembers the result of a long count for a while.
+// refusalCounter counts this node's refusals in the background, because counting millions takes
+// seconds. Slow results are cached for a while.
 type refusalCounter struct {
-	mu         sync.Mutex
-	last       map[string]*refusalCount // the last count for each institution; it may be under way
-	wakeSignal chan string              // institutions whose refusals must be counted
+	mu     sync.Mutex
+	latest map[string]*refusalJob // by institution; may still be running
+	queue  chan string            // institutions waiting to be counted
 }
 
-// refusalCount is one count for an institution.
-type refusalCount struct {
-	done   chan struct{} // is closed when the other fields are set
-	result *apiv1.RefusalsResult
-	err    error
-	end    time.Time
-	took   time.Duration
+// refusalJob is one run of the count for an institution.
+type refusalJob struct {
+	done       chan struct{} // closed once the other fields are set
+	result     *apiv1.RefusalsResult
+	err        error
+	finishedAt time.Time
+	duration   time.Duration
 }
 
 const (
-	// quickCount is the duration up to which a count is made again for each call.
-	quickCount = time.Second
-	// countPause is how long the result of a longer count is used, as a multiple of its duration.
-	countPause = 20
+	// minCachedDuration is how long a count must take for its result to be cached.
+	minCachedDuration = time.Second
+	// cacheFactor is how long a result is cached, as a multiple of the time it took.
+	cacheFactor = 20
 )
 
-// isFresh reports whether a call may use the result, or wait for it.
-func (c *refusalCount) isFresh() bool {
+// isFresh reports whether the job is still running or has a usable cached result.
+func (c *refusalJob) isFresh() bool {
 	select {
 	case <-c.done:
-		return c.err == nil && c.took > quickCount && time.Since(c.end) < countPause*c.took
+		return c.err == nil && c.duration > minCachedDuration && time.Since(c.finishedAt) < cacheFactor*c.duration
 	default:
-		return true // under way
+		return true
 	}
 }
 
 var errStillCounting = status.Error(codes.FailedPrecondition, "this node is still counting its refusals; ask again in a minute")
 
-// get returns the refusals of this node. If the count takes longer than the caller waits, it goes on, and a later call
-// gets its result.
+// get returns this node's refusal counts. If ctx expires first, the count continues in the
+// background and a later call picks up the result.
 func (r *refusalCounter) get(ctx context.Context, s *Service, institution string) (*apiv1.RefusalsResult, error) {
 	if s.answers.Archive == nil {
 		return nil, answers.ErrDecisionsOff
 	}
 	r.mu.Lock()
-	count := r.last[institution]
-	if count == nil || !count.isFresh() {
-		count = &refusalCount{done: make(chan struct{})}
+	job := r.latest[institution]
+	if job == nil || !job.isFresh() {
+		job = &refusalJob{done: make(chan struct{})}
 		select {
-		case r.wakeSignal <- institution:
-			r.last[institution] = count
-		default: // very many institutions are waiting
+		case r.queue <- institution:
+			r.latest[institution] = job
+		default: // the queue is full
 			r.mu.Unlock()
 			return nil, errBusy
 		}
 	}
 	r.mu.Unlock()
 	select {
-	case <-count.done:
+	case <-job.done:
 	case <-ctx.Done():
 		return nil, errStillCounting
 	}
-	return proto.CloneOf(count.result), count.err
+	return proto.CloneOf(job.result), job.err
 }
 
-// maxWaitingCounts is the number of institutions that may wait for a count. A node serves fewer.
+// maxWaitingCounts is the capacity of the queue. It exceeds the number of institutions that a node
+// serves.
 const maxWaitingCounts = 1_000
 
 func newRefusalCounter() *refusalCounter {
-	return &refusalCounter{last: map[string]*refusalCount{}, wakeSignal: make(chan string, maxWaitingCounts)}
+	return &refusalCounter{latest: map[string]*refusalJob{}, queue: make(chan string, maxWaitingCounts)}
 }
 
-// Run counts refusals when a call needs them, until the context ends. At the hub, it also adds up those of the members.
+// Run processes queued counts until ctx is done. At the hub, it also polls the members for their
+// counts.
 func (s *Service) Run(ctx context.Context) error {
-	var group sync.WaitGroup
-	defer group.Wait()
-	group.Go(func() { s.runNetwork(ctx) })
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { s.runNetwork(ctx) })
 	for {
 		select {
-		case institution := <-s.refusals.wakeSignal:
+		case institution := <-s.refusals.queue:
 			s.refusals.mu.Lock()
-			count := s.refusals.last[institution]
+			job := s.refusals.latest[institution]
 			s.refusals.mu.Unlock()
 			started := time.Now()
-			count.result, count.err = s.countRefusalsHere(ctx, institution)
-			count.end, count.took = time.Now(), time.Since(started)
-			close(count.done)
+			job.result, job.err = s.countLocalRefusals(ctx, institution)
+			job.finishedAt, job.duration = time.Now(), time.Since(started)
+			close(job.done)
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// errEnough ends a walk that has read as many refusals as the memory may have.
-var errEnough = errors.New("enough refusals")
+// errMemoryLimit aborts a walk that has reached the memory limit.
+var errMemoryLimit = errors.New("enough refusals")
 
-// countRefusalsHere reads the stored answers and outcomes of an institution.
-func (s *Service) countRefusalsHere(ctx context.Context, institution string) (*apiv1.RefusalsResult, error) {
-	archive, counted, paced := s.answers.Archive, newRefusals(s.newRuleConditions()), pacer{ctx: ctx, since: time.Now()}
-	leave, err := archive.Enter(ctx)
+// countLocalRefusals counts an institution's refusals from the answers and outcomes stored on this
+// node.
+func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*apiv1.RefusalsResult, error) {
+	archive, counter, throttle := s.answers.Archive, newRefusals(s.newRuleConditions()), pacer{ctx: ctx, workStart: time.Now()}
+	release, err := archive.Enter(ctx)
 	if err != nil {
 		return nil, errBusy
 	}
-	defer leave()
+	defer release()
 	reach := &apiv1.Reach{ToMs: s.Now().UnixMilli() + 1, Institutions: 1}
 	walk := &decisions.Walk{Institution: institution, To: reach.ToMs, See: func(d *apiv1.Decision) error {
-		if counted.isFull() {
-			return errEnough
+		if counter.isFull() {
+			return errMemoryLimit
 		}
-		return errors.Join(paced.step(), counted.See(d))
+		return errors.Join(throttle.step(), counter.See(d))
 	}}
-	if reach.FromMs, err = archive.WalkAdvised(ctx, walk); errors.Is(err, errEnough) {
+	if reach.FromMs, err = archive.WalkAdvised(ctx, walk); errors.Is(err, errMemoryLimit) {
 		reach.Cut, err = "room", nil
 	}
 	walk.From = reach.FromMs
 	if err == nil {
-		walk.See = func(d *apiv1.Decision) error { return errors.Join(paced.step(), counted.seeIdentified(d)) }
+		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.seeIdentified(d)) }
 		err = archive.WalkIdentified(ctx, walk)
 	}
 	if err == nil {
-		err = archive.Outcomes(ctx, walk, func() bool { return paced.step() == nil }, counted.WantsOutcome, counted.SeeOutcome)
+		err = archive.Outcomes(ctx, walk, func() bool { return throttle.step() == nil }, counter.WantsOutcome, counter.SeeOutcome)
 	}
 	if err != nil || ctx.Err() != nil {
 		return nil, answers.LookupError(errors.Join(err, ctx.Err()))
 	}
-	out := counted.result()
-	reach.Payments = out.Reach.Payments
-	out.Reach = reach
-	return out, nil
+	result := counter.result()
+	reach.Payments = result.Reach.Payments
+	result.Reach = reach
+	return result, nil
 }

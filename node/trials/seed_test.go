@@ -6,5 +6,5 @@ import (
 	_ "pgregory.net/rapid" // has the flag
 )
 
-// Property tests draw the same values in each run; -rapid.seed=0 draws others.
+// Fix the seed so that property tests are reproducible. Pass -rapid.seed=0 for random values.
 func init() { _ = flag.Set("rapid.seed", "1") }

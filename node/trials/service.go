@@ -32,7 +32,7 @@ type State interface {
 	StagedRules() (risk.StagedRules, error)
 }
 
-// Service runs rules over the answers that the institution's nodes keep.
+// Service replays the payments recorded by the institution's nodes against rule sets and policies.
 type Service struct {
 	apiv1.UnimplementedTrialsServer
 	*env.Env
@@ -44,49 +44,49 @@ type Service struct {
 	network  *networkRefusals // nil until OpenNetwork
 }
 
-// NewService makes the service of a node, with the answers that the node keeps.
-func NewService(e *env.Env, kept *answers.Service, checker *check.Checker, state State) *Service {
-	return &Service{Env: e, answers: kept, checker: checker, state: state, refusals: newRefusalCounter()}
+// NewService returns a Service that reads recorded answers from answerService.
+func NewService(e *env.Env, answerService *answers.Service, checker *check.Checker, state State) *Service {
+	return &Service{Env: e, answers: answerService, checker: checker, state: state, refusals: newRefusalCounter()}
 }
 
 const (
-	// maxTrialSeconds bounds the work on one question.
+	// maxTrialSeconds bounds the duration of one request.
 	maxTrialSeconds = 600
 	maxExamples     = 100
-	// trialSlack is the extra time in which the answers of other nodes can arrive.
+	// trialSlack is the extra time allowed for other nodes' results to arrive.
 	trialSlack = 5 * time.Second
-	// trialWork and trialRest leave time for checks. After a trial has worked for trialWork, it rests for trialRest.
+	// A trial pauses for trialRest after each trialWork, to leave CPU time for checks.
 	trialWork = 5 * time.Millisecond
 	trialRest = trialWork
 )
 
-// timeLimitFor returns a time limit that ends before the caller's deadline. So if one node hangs, the caller still gets
-// the answers of the others.
-func timeLimitFor(ctx context.Context, most time.Duration) time.Duration {
+// capToDeadline shortens limit so that it ends before ctx's deadline. If one node hangs, the caller
+// then still receives the other nodes' results.
+func capToDeadline(ctx context.Context, limit time.Duration) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
-		return min(most, time.Until(deadline)*9/10)
+		return min(limit, time.Until(deadline)*9/10)
 	}
-	return most
+	return limit
 }
 
-// study evaluates earlier answers and outcomes. [Trial] and [Hits] are studies.
-type study interface {
+// answerProcessor consumes recorded answers and payment outcomes. [Trial] and [Hits] implement it.
+type answerProcessor interface {
 	See(*apiv1.Decision) error
 	Full() bool
 	WantsOutcome(*apiv1.PaymentOutcome) bool
 	SeeOutcome(*apiv1.PaymentOutcome)
 }
 
-// period says which answers a request is about, and how long a node may work on it.
-type period interface {
+// timeRangeRequest is a request that selects answers by time and has a time limit.
+type timeRangeRequest interface {
 	GetFromMs() int64
 	GetToMs() int64
 	GetSeconds() uint32
 }
 
-func validatePeriod(p period, now time.Time) error {
-	switch from := time.UnixMilli(p.GetFromMs()); {
-	case p.GetToMs() != 0 && p.GetFromMs() >= p.GetToMs():
+func validateTimeRange(req timeRangeRequest, now time.Time) error {
+	switch from := time.UnixMilli(req.GetFromMs()); {
+	case req.GetToMs() != 0 && req.GetFromMs() >= req.GetToMs():
 		return status.Error(codes.InvalidArgument, "to_ms: must be later than from_ms")
 	case from.After(now):
 		return status.Errorf(codes.InvalidArgument, "from_ms: %s is in the future, because it is %s now; give an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
@@ -94,65 +94,65 @@ func validatePeriod(p period, now time.Time) error {
 	return nil
 }
 
-func timeLimitOf(p period) time.Duration {
-	if p.GetSeconds() == 0 {
+func requestTimeLimit(req timeRangeRequest) time.Duration {
+	if req.GetSeconds() == 0 {
 		return maxTrialSeconds * time.Second
 	}
-	return time.Duration(min(p.GetSeconds(), maxTrialSeconds)) * time.Second
+	return time.Duration(min(req.GetSeconds(), maxTrialSeconds)) * time.Second
 }
 
-// processAnswers passes this node's answers to an institution to a study. It records in reach which part of the period
-// they cover.
-func (s *Service) processAnswers(ctx context.Context, institution string, p period, processor study, reach *apiv1.Reach) error {
+// processAnswers feeds the answers that this node recorded for an institution to processor. It
+// records in reach which part of the requested range was covered.
+func (s *Service) processAnswers(ctx context.Context, institution string, req timeRangeRequest, processor answerProcessor, reach *apiv1.Reach) error {
 	archive, started := s.answers.Archive, s.Now()
-	reach.ToMs = cmp.Or(p.GetToMs(), started.UnixMilli()+1)
-	hasWorkedFor := func(long time.Duration) bool { return s.Now().Sub(started) >= long }
-	most := timeLimitFor(ctx, timeLimitOf(p))                   // less if another trial was under way
-	isLate := func() bool { return hasWorkedFor(most * 2 / 3) } // the rest is for the outcomes
-	paced := pacer{ctx: ctx, since: time.Now()}
-	walk := &decisions.Walk{Institution: institution, From: p.GetFromMs(), To: reach.ToMs,
-		See:  func(d *apiv1.Decision) error { return cmp.Or(paced.step(), processor.See(d)) },
+	reach.ToMs = cmp.Or(req.GetToMs(), started.UnixMilli()+1)
+	hasWorkedFor := func(d time.Duration) bool { return s.Now().Sub(started) >= d }
+	limit := capToDeadline(ctx, requestTimeLimit(req))           // shorter if we had to wait for another trial
+	isLate := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third for the outcomes
+	throttle := pacer{ctx: ctx, workStart: time.Now()}
+	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
+		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.See(d)) },
 		More: func(int64) bool { return !isLate() && !processor.Full() }}
-	since, err := archive.Walk(ctx, walk)
+	coveredFrom, err := archive.Walk(ctx, walk)
 	if err != nil {
 		return err
 	}
-	walk.From = since // outcomes of older answers are of no use
-	more := func() bool {
-		reach.OutcomesCut = reach.OutcomesCut || paced.step() != nil || paced.steps%64 == 0 && hasWorkedFor(most)
+	walk.From = coveredFrom // skip the outcomes of uncovered answers
+	keepGoing := func() bool {
+		reach.OutcomesCut = reach.OutcomesCut || throttle.step() != nil || throttle.steps%64 == 0 && hasWorkedFor(limit)
 		return !reach.OutcomesCut
 	}
-	if err := cmp.Or(archive.Outcomes(ctx, walk, more, processor.WantsOutcome, processor.SeeOutcome), ctx.Err()); err != nil {
+	if err := cmp.Or(archive.Outcomes(ctx, walk, keepGoing, processor.WantsOutcome, processor.SeeOutcome), ctx.Err()); err != nil {
 		return err
 	}
-	reach.FromMs, reach.Institutions = since, 1
-	switch kept := archive.KeptFrom(); {
-	case since > max(p.GetFromMs(), kept) && processor.Full():
+	reach.FromMs, reach.Institutions = coveredFrom, 1
+	switch retainedFrom := archive.KeptFrom(); {
+	case coveredFrom > max(req.GetFromMs(), retainedFrom) && processor.Full():
 		reach.Cut = "room"
-	case since > max(p.GetFromMs(), kept) && isLate():
+	case coveredFrom > max(req.GetFromMs(), retainedFrom) && isLate():
 		reach.Cut = "time"
-	case kept > p.GetFromMs():
-		reach.FromMs, reach.Cut = max(kept, since), "kept"
+	case retainedFrom > req.GetFromMs():
+		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept"
 	}
 	reach.LeftOut, err = archive.LeftOut(ctx, reach.FromMs, reach.ToMs)
 	return err
 }
 
-// pacer makes a trial rest for half of the time, so that checks can use the processor.
+// pacer pauses a trial for half of the time, to leave CPU time for checks.
 type pacer struct {
-	ctx   context.Context
-	since time.Time
-	steps int
+	ctx       context.Context
+	workStart time.Time
+	steps     int
 }
 
-func (p *pacer) step() error {
-	if p.steps++; p.steps%64 != 0 || time.Since(p.since) < trialWork {
+func (req *pacer) step() error {
+	if req.steps++; req.steps%64 != 0 || time.Since(req.workStart) < trialWork {
 		return nil
 	}
-	if !env.Pause(p.ctx, trialRest) {
-		return p.ctx.Err()
+	if !env.Pause(req.ctx, trialRest) {
+		return req.ctx.Err()
 	}
-	p.since = time.Now()
+	req.workStart = time.Now()
 	return nil
 }
 
@@ -161,50 +161,50 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.tryRules(ctx, asker, req)
+	result, err := s.tryRules(ctx, asker, req)
 	if err != nil {
 		return nil, err
 	}
-	if !asker.IsNode { // a node adds the result to its own
-		PlainTrial(out)
+	if !asker.IsNode { // a sibling node needs the raw counts for merging
+		PlainTrial(result)
 	}
-	return out, nil
+	return result, nil
 }
 
-// tryRules returns the exact counts of the institution's nodes.
+// tryRules runs a trial on all of the institution's nodes and returns the exact totals.
 func (s *Service) tryRules(ctx context.Context, asker answers.Asker, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	candidate, err := s.readCandidate(req)
+	candidate, err := s.parseCandidate(req)
 	if err != nil {
 		return nil, err
 	}
-	forward := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy}
+	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy}
 	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
-		return s.tryHere(ctx, asker.Institution, candidate, req)
+		return s.tryLocally(ctx, asker.Institution, candidate, req)
 	},
 		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.TrialResult, error) {
-			return c.TryRules(ctx, forward)
+			return c.TryRules(ctx, siblingReq)
 		})
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.TrialResult{}
+	result := &apiv1.TrialResult{}
 	for _, part := range parts {
-		JoinTrials(out, part)
+		JoinTrials(result, part)
 	}
-	out.Examples = ChooseExamples(out.Examples, examplesOf(req))
-	out.Reach.Institutions, out.Reach.Missing = 1, append(out.Reach.Missing, missing...)
-	return out, nil
+	result.Examples = ChooseExamples(result.Examples, exampleLimit(req))
+	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
+	return result, nil
 }
 
-func examplesOf(req *apiv1.TryRulesRequest) int { return int(min(req.Examples, maxExamples)) }
+func exampleLimit(req *apiv1.TryRulesRequest) int { return int(min(req.Examples, maxExamples)) }
 
-// candidate is the rule set or the policy that is tried; the other one is nil.
+// candidate is the subject of a trial. Exactly one field is set.
 type candidate struct {
 	program *rules.Program
 	policy  *risk.Policy
 }
 
-func (s *Service) readCandidate(req *apiv1.TryRulesRequest) (c candidate, err error) {
+func (s *Service) parseCandidate(req *apiv1.TryRulesRequest) (c candidate, err error) {
 	err = wire.KnownFieldsOnly(req)
 	if err == nil && len(req.Source) > risk.MaxRuleSetBytes {
 		err = fmt.Errorf("source: has %d bytes; a rule set has at most %d", len(req.Source), risk.MaxRuleSetBytes)
@@ -213,7 +213,7 @@ func (s *Service) readCandidate(req *apiv1.TryRulesRequest) (c candidate, err er
 		err = errors.New("policy: a trial is of a rule set or of a policy; give only one of them")
 	}
 	if err == nil {
-		err = validatePeriod(req, s.Now())
+		err = validateTimeRange(req, s.Now())
 	}
 	switch {
 	case err != nil:
@@ -235,9 +235,9 @@ func (s *Service) readCandidate(req *apiv1.TryRulesRequest) (c candidate, err er
 	return c, err
 }
 
-func (s *Service) tryHere(ctx context.Context, institution string, c candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+func (s *Service) tryLocally(ctx context.Context, institution string, c candidate, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	view := s.checker.Load()
-	trial, err := s.newTrial(view, c, examplesOf(req))
+	trial, err := s.newTrial(view, c, exampleLimit(req))
 	if err != nil {
 		return nil, err
 	}
@@ -245,23 +245,23 @@ func (s *Service) tryHere(ctx context.Context, institution string, c candidate, 
 	if err := s.processAnswers(ctx, institution, req, trial, reach); err != nil {
 		return nil, err
 	}
-	out := trial.Result()
-	reach.Payments = out.Reach.Payments
-	out.Reach = reach
+	result := trial.Result()
+	reach.Payments = result.Reach.Payments
+	result.Reach = reach
 	if c.policy != nil {
 		hash := sha256.Sum256(req.Policy)
-		out.Hash = hash[:]
+		result.Hash = hash[:]
 	}
-	return out, nil
+	return result, nil
 }
 
 func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial, error) {
 	if c.policy != nil {
-		known, err := s.policiesOfAnswers(view)
-		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), known...), err
+		policies, err := s.knownPolicies(view)
+		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), policies...), err
 	}
-	inForce, _, err := s.activeAndStagedRules() // a staged set is compared with the set that it replaces, also where it is active
-	return New(inForce, c.program, examples, func(version uint32) *rules.Wants {
+	active, _, err := s.activeAndStagedRules() // during a staged rollout, compare with the set being replaced
+	return New(active, c.program, examples, func(version uint32) *rules.Wants {
 		source, _, err := s.state.RuleSource(version)
 		if err != nil || source == nil {
 			return nil
@@ -274,21 +274,21 @@ func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial,
 	}), err
 }
 
-// policiesOfAnswers returns the active policy, and earlier ones as far as the state has them.
-func (s *Service) policiesOfAnswers(view *check.View) ([]*risk.Policy, error) {
-	known := []*risk.Policy{view.Policy()}
+// knownPolicies returns the active policy, followed by any earlier policies still in the state.
+func (s *Service) knownPolicies(view *check.View) ([]*risk.Policy, error) {
+	policies := []*risk.Policy{view.Policy()}
 	former, err := s.state.FormerPolicy()
 	if err != nil {
-		return known, err
+		return policies, err
 	}
 	if former != nil {
-		known = append(known, &former.Policy)
+		policies = append(policies, &former.Policy)
 	}
 	network, err := s.state.Network()
 	if err == nil && network != nil {
-		known = append(known, risk.PolicyOf(network.Protocol))
+		policies = append(policies, risk.PolicyOf(network.Protocol))
 	}
-	return known, err
+	return policies, err
 }
 
 func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
@@ -296,44 +296,44 @@ func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.countHits(ctx, asker, req)
+	result, err := s.countHits(ctx, asker, req)
 	if err != nil {
 		return nil, err
 	}
 	if !asker.IsNode {
-		PlainHits(out)
+		PlainHits(result)
 	}
-	return out, nil
+	return result, nil
 }
 
 func (s *Service) countHits(ctx context.Context, asker answers.Asker, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if err := validatePeriod(req, s.Now()); err != nil {
+	if err := validateTimeRange(req, s.Now()); err != nil {
 		return nil, err
 	}
-	forward := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution}
+	siblingReq := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution}
 	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.HitsResult, error) {
-		return s.countHitsHere(ctx, asker.Institution, req)
+		return s.countHitsLocally(ctx, asker.Institution, req)
 	},
 		func(ctx context.Context, c apiv1.TrialsClient) (*apiv1.HitsResult, error) {
-			return c.CountHits(ctx, forward)
+			return c.CountHits(ctx, siblingReq)
 		})
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.HitsResult{}
+	result := &apiv1.HitsResult{}
 	for _, part := range parts {
-		JoinHits(out, part)
+		JoinHits(result, part)
 	}
-	out.Reach.Institutions, out.Reach.Missing = 1, append(out.Reach.Missing, missing...)
-	return out, nil
+	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
+	return result, nil
 }
 
 var errNoRules = status.Error(codes.FailedPrecondition, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
 
-func (s *Service) countHitsHere(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+func (s *Service) countHitsLocally(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	program, staged, err := s.activeAndStagedRules()
 	if err != nil {
 		return nil, err
@@ -342,23 +342,23 @@ func (s *Service) countHitsHere(ctx context.Context, institution string, req *ap
 		return nil, errNoRules
 	}
 	hits := NewHits(program, func(version uint32) map[string]bool {
-		same := map[string]bool{}
+		unchanged := map[string]bool{}
 		source, _, err := s.state.RuleSource(version)
 		if err != nil || source == nil {
-			return same
+			return unchanged
 		}
-		then, err := rules.Parse(source)
+		oldSet, err := rules.Parse(source)
 		if err != nil {
-			return same
+			return unchanged
 		}
-		when := map[string]string{}
-		for _, r := range then.Rules {
-			when[r.ID] = r.When
+		oldConditions := map[string]string{}
+		for _, r := range oldSet.Rules {
+			oldConditions[r.ID] = r.When
 		}
 		for _, r := range program.Rules() {
-			same[r.ID] = when[r.ID] == r.When
+			unchanged[r.ID] = oldConditions[r.ID] == r.When
 		}
-		return same
+		return unchanged
 	})
 	if staged != nil {
 		hits.AddStaged(staged)
@@ -367,59 +367,59 @@ func (s *Service) countHitsHere(ctx context.Context, institution string, req *ap
 	if err := s.processAnswers(ctx, institution, req, hits, reach); err != nil {
 		return nil, err
 	}
-	out := hits.Result()
-	reach.Payments = out.Reach.Payments
-	out.Reach = reach
-	return out, nil
+	result := hits.Result()
+	reach.Payments = result.Reach.Payments
+	result.Reach = reach
+	return result, nil
 }
 
-// runOnAllNodes runs a request at this node and its siblings at the same time. missing has the nodes whose payments the
-// result lacks.
-func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker, p period, here func(context.Context) (Out, error), there func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
+// runOnAllNodes runs a request concurrently on this node and on its siblings, the institution's
+// other nodes. missing lists the nodes that returned no result.
+func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker, req timeRangeRequest, runLocal func(context.Context) (Out, error), runRemote func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
 	var siblings []*risk.PutNode
 	if !asker.OnlyThisNode {
 		if siblings, err = s.Siblings(); err != nil {
 			return nil, nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeLimitFor(ctx, timeLimitOf(p)+trialSlack))
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+trialSlack))
 	defer cancel()
-	type others struct {
-		said []Out
-		errs []error
+	type siblingResults struct {
+		results []Out
+		errs    []error
 	}
-	asked := make(chan others, 1)
+	done := make(chan siblingResults, 1)
 	go func() {
-		said, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return there(ctx, apiv1.NewTrialsClient(conn)) })
-		asked <- others{said, errs}
+		results, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (Out, error) { return runRemote(ctx, apiv1.NewTrialsClient(conn)) })
+		done <- siblingResults{results, errs}
 	}()
-	own, failed := runHere(ctx, s, here)
-	rest := <-asked
-	for i, err := range rest.errs {
+	localResult, localErr := runLocally(ctx, s, runLocal)
+	remote := <-done
+	for i, err := range remote.errs {
 		if err == nil {
-			parts = append(parts, rest.said[i])
+			parts = append(parts, remote.results[i])
 		} else {
-			missing = append(missing, &apiv1.Missing{Name: siblings[i].Name, Why: whyMissing(err)})
+			missing = append(missing, &apiv1.Missing{Name: siblings[i].Name, Why: missingReason(err)})
 		}
 	}
-	if failed == nil {
-		return append(parts, own), missing, nil
+	if localErr == nil {
+		return append(parts, localResult), missing, nil
 	}
-	if !errors.Is(failed, answers.ErrDecisionsOff) {
-		return nil, nil, failed
+	if !errors.Is(localErr, answers.ErrDecisionsOff) {
+		return nil, nil, localErr
 	}
 	if len(parts) == 0 {
 		return nil, nil, noResultError(missing)
 	}
-	return parts, missing, nil // this node is the one that keeps none
+	return parts, missing, nil // this node records no decisions, so nothing is missing
 }
 
-// noResultError returns the error if this node keeps no decisions, and no other node has given a result. If another
-// node may keep decisions, the error says why it has given none.
-func noResultError(others []*apiv1.Missing) error {
-	for _, other := range others {
-		if other.Why != whyMissing(answers.ErrDecisionsOff) {
-			return status.Errorf(codes.FailedPrecondition, "this node keeps no decisions, and %s has given no result: %s", other.Name, other.Why)
+// noResultError returns the error for the case that this node records no decisions and no sibling
+// returned a result. If a sibling might have decisions, the error reports why that sibling failed.
+func noResultError(missing []*apiv1.Missing) error {
+	for _, node := range missing {
+		if node.Why != missingReason(answers.ErrDecisionsOff) {
+			return status.Errorf(codes.FailedPrecondition, "this node keeps no decisions, and %s has given no result: %s", node.Name, node.Why)
 		}
 	}
 	return answers.ErrDecisionsOff
@@ -427,41 +427,41 @@ func noResultError(others []*apiv1.Missing) error {
 
 var errBusy = status.Error(codes.FailedPrecondition, "this node is busy with another trial; try again when it is finished")
 
-// runHere runs a trial at this node as soon as no other one is under way.
-func runHere[Out any](ctx context.Context, s *Service, here func(context.Context) (Out, error)) (out Out, err error) {
+// runLocally waits until no other trial is running on this node, and then calls runLocal.
+func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.Context) (Out, error)) (result Out, err error) {
 	if s.answers.Archive == nil {
-		return out, answers.ErrDecisionsOff
+		return result, answers.ErrDecisionsOff
 	}
-	leave, err := s.answers.Archive.Enter(ctx)
+	release, err := s.answers.Archive.Enter(ctx)
 	if err != nil {
-		return out, errBusy
+		return result, errBusy
 	}
-	defer leave()
-	out, err = here(ctx)
+	defer release()
+	result, err = runLocal(ctx)
 	if err != nil && status.Code(err) == codes.Unknown {
 		err = answers.LookupError(err)
 	}
-	return out, err
+	return result, err
 }
 
-// unreachable is the reason why a member is missing if none of its nodes accepts a connection.
-const unreachable = "cannot be reached"
+// unreachableReason is reported for a member whose nodes all refuse connections.
+const unreachableReason = "cannot be reached"
 
-// whyMissing describes in a few words why a node does not take part.
-func whyMissing(err error) string {
-	said := status.Convert(err)
-	if said.Code() == codes.InvalidArgument && strings.Contains(said.Message(), wire.UnknownFields) {
+// missingReason returns a short, user-facing explanation of why a node returned no result.
+func missingReason(err error) string {
+	st := status.Convert(err)
+	if st.Code() == codes.InvalidArgument && strings.Contains(st.Message(), wire.UnknownFields) {
 		return "runs an older program"
 	}
-	switch said.Code() {
+	switch st.Code() {
 	case codes.Unimplemented:
 		return "runs an older program"
 	case codes.FailedPrecondition, codes.ResourceExhausted, codes.PermissionDenied, codes.InvalidArgument, codes.Unauthenticated:
-		return said.Message()
+		return st.Message()
 	case codes.DeadlineExceeded, codes.Canceled:
 		return "did not answer in time"
 	case codes.Unavailable:
-		return unreachable
+		return unreachableReason
 	}
 	return "could not answer; see its log"
 }

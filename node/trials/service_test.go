@@ -24,10 +24,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const stopAll = "name: t\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: all, phase: [pre, in], when: payment.amount > 0, advice: deny, reason: {en: x, zh: x}}\n"
+const denyAllRules = "name: t\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: all, phase: [pre, in], when: payment.amount > 0, advice: deny, reason: {en: x, zh: x}}\n"
 
-// memberNode is a member's node that has answered checks of 400 payments to 100 payees. The hub has two keys, and
-// another institution has one key.
+// memberNode is a member institution's node that has recorded 400 payments to 100 payees. The hub,
+// which publishes the rules, may ask it for counts. The hub has two signing keys, and another
+// member has one.
 type memberNode struct {
 	t                           *testing.T
 	service                     *Service
@@ -39,7 +40,6 @@ type memberNode struct {
 
 type callerKey struct{}
 
-// callerContext returns the context of a call from an institution.
 func callerContext(t *testing.T, institution, role string) context.Context {
 	return context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: institution, Role: role, Name: "x"})
 }
@@ -51,7 +51,7 @@ func newMemberNode(t *testing.T) *memberNode {
 		reporter risk.ID
 	}{{&node.hubKey1, risk.ID{1}}, {&node.hubKey2, risk.ID{1}}, {&node.memberKey, risk.ID{2}}} {
 		_, *spec.key, _ = ed25519.GenerateKey(nil)
-		node.authorKeys = append(node.authorKeys, &risk.AuthorKey{Reporter: spec.reporter, Public: publicKeyOf(*spec.key)})
+		node.authorKeys = append(node.authorKeys, &risk.AuthorKey{Reporter: spec.reporter, Public: publicKey(*spec.key)})
 	}
 	environment := &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "acme"},
 		Now:    func() time.Time { return node.now },
@@ -69,13 +69,13 @@ func newMemberNode(t *testing.T) *memberNode {
 	archive := decisions.NewArchive(logs, "n1", func() int64 { return node.now.UnixMilli() }, nil)
 	node.service = NewService(environment, &answers.Service{Env: environment, Archive: archive}, checker, node)
 	for i := range 400 {
-		at := node.now.UnixMilli() - int64(i)
-		id, _ := decisions.ParseID(fmt.Sprintf("%012x%08x%012x", at, 1, i))
+		atMillis := node.now.UnixMilli() - int64(i)
+		id, _ := decisions.ParseID(fmt.Sprintf("%012x%08x%012x", atMillis, 1, i))
 		decision := &apiv1.Decision{Institution: "acme", Payment: &apiv1.Payment{TransactionId: fmt.Sprint("secret-", i), Amount: 5, Phase: "in"},
 			Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: append([]byte{byte(i % 100)}, make([]byte, 15)...)}}}},
 			Answer:   &apiv1.CheckResponse{Advice: "allow", DecisionId: id.String()}}
 		record, err := decision.MarshalVT()
-		if err != nil || !logs.Allowed.Append(at, [2]uint64{id.Key()}, append([]byte{'d'}, record...)) {
+		if err != nil || !logs.Allowed.Append(atMillis, [2]uint64{id.Key()}, append([]byte{'d'}, record...)) {
 			t.Fatal("the decision was not stored", err)
 		}
 	}
@@ -90,14 +90,15 @@ func (node *memberNode) StagedRules() (risk.StagedRules, error)           { retu
 func (node *memberNode) Network() (*risk.Network, error)                  { return &node.network, nil }
 func (node *memberNode) AuthorKeys() ([]*risk.AuthorKey, error)           { return node.authorKeys, nil }
 
-func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
+func publicKey(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-// askAsHub sends a question as the hub's node does.
+// askAsHub signs a question with key and sends it as a hub node. change may modify the question
+// first.
 func (node *memberNode) askAsHub(key ed25519.PrivateKey, change func(*apiv1.HubCall)) (*apiv1.MembersAnswer, error) {
 	node.t.Helper()
-	call := &apiv1.HubCall{NetworkId: node.network.ID[:], TimeMs: node.now.UnixMilli(), Institution: "hub", Try: &apiv1.TryRulesRequest{Source: []byte(stopAll), Examples: 5}}
+	call := &apiv1.HubCall{NetworkId: node.network.ID[:], TimeMs: node.now.UnixMilli(), Institution: "hub", Try: &apiv1.TryRulesRequest{Source: []byte(denyAllRules), Examples: 5}}
 	if change != nil {
 		change(call)
 	}
@@ -105,7 +106,7 @@ func (node *memberNode) askAsHub(key ed25519.PrivateKey, change func(*apiv1.HubC
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	return node.service.AnswerHub(callerContext(node.t, "hub", identity.RoleNode), &apiv1.HubQuestion{Call: data, Key: publicKeyOf(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))})
+	return node.service.AnswerHub(callerContext(node.t, "hub", identity.RoleNode), &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))})
 }
 
 func TestMemberAnswersHubWithCountsAndRecordsQuestion(t *testing.T) {
@@ -122,8 +123,8 @@ func TestMemberAnswersHubWithCountsAndRecordsQuestion(t *testing.T) {
 		t.Fatal(list, err)
 	}
 	q := list.Questions[0]
-	if q.Key != publicKeyOf(node.hubKey1).ID().String() || q.Node != "x" || string(q.Source) != stopAll || q.Answer.Trial.Stopped.All.All.Payments != answer.Trial.Stopped.All.All.Payments {
-		t.Errorf("the member's list of questions has %v", q)
+	if q.Key != publicKey(node.hubKey1).ID().String() || q.Node != "x" || string(q.Source) != denyAllRules || q.Answer.Trial.Stopped.All.All.Payments != answer.Trial.Stopped.All.All.Payments {
+		t.Errorf("got unexpected recorded question %v", q)
 	}
 }
 
@@ -134,7 +135,7 @@ func TestMemberTriesPolicyForHub(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out := answer.Trial; out.Stopped.All.All.Few != 1 || out.Unknown.Few != 1 || out.Passing.Payments < 300 {
+	if trial := answer.Trial; trial.Stopped.All.All.Few != 1 || trial.Unknown.Few != 1 || trial.Passing.Payments < 300 {
 		t.Error(answer)
 	}
 	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
@@ -164,11 +165,11 @@ func TestMemberAnswersOnlyHub(t *testing.T) {
 		"a period that ends before it begins": {node.hubKey1, func(c *apiv1.HubCall) { c.Try.FromMs, c.Try.ToMs = 9, 8 }, codes.InvalidArgument},
 	} {
 		if answer, err := node.askAsHub(c.key, c.change); status.Code(err) != c.want {
-			t.Errorf("%s: %v, %v", name, answer, err)
+			t.Errorf("%s: got unexpected result %v, %v", name, answer, err)
 		}
 	}
 	if list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true}); err != nil || len(list.Questions) != 0 {
-		t.Error("the list of questions has refused ones", list, err)
+		t.Error("rejected questions were recorded:", list, err)
 	}
 }
 
@@ -188,8 +189,8 @@ func TestMemberLimitsAnswersPerDay(t *testing.T) {
 	}
 }
 
-// A node that stores no decisions has no list of questions. An empty list would wrongly mean that the hub has asked no
-// questions.
+// A node that records no decisions must return an error. An empty list would suggest that the hub
+// never asked anything.
 func TestNodeWithoutDecisionsRefusesToListQuestions(t *testing.T) {
 	node := newMemberNode(t)
 	node.service.answers.Archive = nil
@@ -201,7 +202,7 @@ func TestNodeWithoutDecisionsRefusesToListQuestions(t *testing.T) {
 func TestTrialOfFuturePaymentsIsRefused(t *testing.T) {
 	node := newMemberNode(t)
 	tomorrow := node.now.Add(24 * time.Hour).UnixMilli()
-	_, trialErr := node.service.TryRules(callerContext(t, "acme", identity.RoleMember), &apiv1.TryRulesRequest{Source: []byte(stopAll), FromMs: tomorrow})
+	_, trialErr := node.service.TryRules(callerContext(t, "acme", identity.RoleMember), &apiv1.TryRulesRequest{Source: []byte(denyAllRules), FromMs: tomorrow})
 	_, hitsErr := node.service.CountHits(callerContext(t, "acme", identity.RoleMember), &apiv1.CountHitsRequest{FromMs: tomorrow})
 	for _, err := range []error{trialErr, hitsErr} {
 		if status.Code(err) != codes.InvalidArgument || !strings.HasPrefix(status.Convert(err).Message(), "from_ms: ") {
@@ -212,26 +213,26 @@ func TestTrialOfFuturePaymentsIsRefused(t *testing.T) {
 
 func TestSecondTrialIsRefusedAsBusy(t *testing.T) {
 	node := newMemberNode(t)
-	leave, err := node.service.answers.Archive.Enter(t.Context())
+	release, err := node.service.answers.Archive.Enter(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	canceled, cancel := context.WithCancel(callerContext(t, "acme", identity.RoleMember))
-	cancel() // like a caller that gives up
-	_, err = node.service.TryRules(canceled, &apiv1.TryRulesRequest{Source: []byte(stopAll)})
-	if status.Code(err) != codes.FailedPrecondition || !strings.HasPrefix(whyMissing(err), "this node is busy with another trial") {
+	cancel() // the caller gives up waiting
+	_, err = node.service.TryRules(canceled, &apiv1.TryRulesRequest{Source: []byte(denyAllRules)})
+	if status.Code(err) != codes.FailedPrecondition || !strings.HasPrefix(missingReason(err), "this node is busy with another trial") {
 		t.Error(err)
 	}
-	leave()
-	if _, err := node.service.TryRules(callerContext(t, "acme", identity.RoleMember), &apiv1.TryRulesRequest{Source: []byte(stopAll)}); err != nil {
+	release()
+	if _, err := node.service.TryRules(callerContext(t, "acme", identity.RoleMember), &apiv1.TryRulesRequest{Source: []byte(denyAllRules)}); err != nil {
 		t.Error("after the first trial:", err)
 	}
 }
 
-// The error must name the node that could not be reached, because that node may keep decisions. Otherwise,
-// people would change the settings of this node, which is meant to keep none.
-func TestErrorNamesNodeThatMayKeepDecisions(t *testing.T) {
-	disabled := &apiv1.Missing{Name: "n2", Why: whyMissing(answers.ErrDecisionsOff)}
+// The error must point to the unreachable node, which may hold the decisions. Otherwise operators
+// would needlessly enable recording on this node.
+func TestErrorMentionsUnreachableNode(t *testing.T) {
+	disabled := &apiv1.Missing{Name: "n2", Why: missingReason(answers.ErrDecisionsOff)}
 	if err := noResultError([]*apiv1.Missing{disabled}); err != answers.ErrDecisionsOff {
 		t.Error(err)
 	}

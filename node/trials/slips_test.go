@@ -8,24 +8,24 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// mistake is a mistake in the condition of one rule.
+// mistake is a mutation of one rule's condition.
 type mistake struct {
 	kind int // index in mistakeKinds
 	rule *rules.Rule
-	when string // the condition with the mistake
+	when string // the mutated condition
 }
 
-// mistakeKind is a mistake that people make. It can be made wherever the pattern is found.
+// mistakeKind is a typical authoring error. It can be applied wherever pattern matches.
 type mistakeKind struct {
-	name   string
-	find   *regexp.Regexp
-	change func(found string) string
+	name    string
+	pattern *regexp.Regexp
+	mutate  func(match string) string
 }
 
 var mistakeKinds = []mistakeKind{
 	{"yuan for fen", regexp.MustCompile(`payment\.amount (?:>=?|%) \d+00\b`), func(s string) string { return s[:len(s)-2] }},
 	{"`<` for `>`, or the reverse", regexp.MustCompile(` [<>]=? `), swap("<", ">")},
-	// No payment names a store, so all facts about stores are zero, false or empty.
+	// The test payments have no store, so every store fact is zero.
 	{"a fact that is always zero", regexp.MustCompile(`\b[a-z_]+\.[a-z_]+\b`), func(s string) string {
 		if s == "payment.amount" || s == "payment.hour" {
 			return "store.level"
@@ -47,12 +47,13 @@ var mistakeKinds = []mistakeKind{
 
 func swap(a, b string) func(string) string { return strings.NewReplacer(a, b, b, a).Replace }
 
-// makeMistakes makes each mistake at each place in the conditions of rules.
-func makeMistakes(list []*rules.Rule) (mistakes []mistake) {
+// generateMistakes applies each kind of mistake at every possible position in the rules'
+// conditions.
+func generateMistakes(ruleList []*rules.Rule) (mistakes []mistake) {
 	for i, kind := range mistakeKinds {
-		for _, r := range list {
-			for _, place := range kind.find.FindAllStringIndex(r.When, -1) {
-				when := r.When[:place[0]] + kind.change(r.When[place[0]:place[1]]) + r.When[place[1]:]
+		for _, r := range ruleList {
+			for _, loc := range kind.pattern.FindAllStringIndex(r.When, -1) {
+				when := r.When[:loc[0]] + kind.mutate(r.When[loc[0]:loc[1]]) + r.When[loc[1]:]
 				if when != r.When {
 					mistakes = append(mistakes, mistake{i, r, when})
 				}
@@ -62,10 +63,10 @@ func makeMistakes(list []*rules.Rule) (mistakes []mistake) {
 	return mistakes
 }
 
-// ruleSource returns a rule set with these rules, and with the mistake in one of them.
-func (m *mistake) ruleSource(list ...*rules.Rule) []byte {
+// ruleSource returns the source of a rule set with the given rules and the mistake applied.
+func (m *mistake) ruleSource(ruleList ...*rules.Rule) []byte {
 	text := []byte("name: slip\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n")
-	for _, r := range list {
+	for _, r := range ruleList {
 		when := r.When
 		if r == m.rule {
 			when = m.when

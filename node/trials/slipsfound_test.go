@@ -14,51 +14,53 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// These are the columns of the table of mistakes. Each has a number of mistakes. The columns after harmfulColumn count
-// only harmful mistakes.
+// Columns of the result table, each a count of mistakes. The columns after harmfulColumn count only
+// harmful mistakes.
 const (
 	madeColumn    = iota
 	refusedColumn // `risknet rules lint` reports an error
 	harmfulColumn // mistakes that stop at least 1% more of the good payments
 	warnedColumn  // `risknet rules lint` reports a warning
 	triedColumn   // `risknet rules try` shows too many stopped payments
-	brakedColumn  // the brake turns the rule off within a day
+	brakedColumn  // the node reverts the rule within a day
 	columnCount
 )
 
-// TestHarmfulMistakesAreFound makes some 400 mistakes in the starter rules, one at a time. At least one of lint, trial
-// and brake must find each harmful mistake. With -v it prints the table of docs/trials.md.
+// TestHarmfulMistakesAreFound injects some 400 mistakes into the starter rules, one at a time. Each
+// harmful mistake must be caught by the linter, by a trial on yesterday's payments, or by the
+// brake, which reverts bad rules in production. With -v, the test prints the table in
+// docs/trials.md.
 func TestHarmfulMistakesAreFound(t *testing.T) {
-	const ordinaryADay, minHits = 5_000, 20
+	const ordinaryPerDay, minHits = 5_000, 20
 	active := compile(t, industry.Source)
-	yesterday, today := newPaymentMaker(1).paymentsOfDay(active, ordinaryADay, minHits), newPaymentMaker(2).paymentsOfDay(active, ordinaryADay, minHits)
-	good, _ := splitByAdvice(active, today)
-	counts := make([][columnCount]int, len(mistakeKinds)+1) // the last row is for all kinds
-	for _, mistake := range makeMistakes(active.Rules()) {
-		count := func(column int, isCounted bool) bool {
-			if isCounted {
+	yesterday, today := newPaymentGenerator(1).generateDay(active, ordinaryPerDay, minHits), newPaymentGenerator(2).generateDay(active, ordinaryPerDay, minHits)
+	goodPayments, _ := splitByAdvice(active, today)
+	counts := make([][columnCount]int, len(mistakeKinds)+1) // the last row is the total
+	for _, mistake := range generateMistakes(active.Rules()) {
+		countIf := func(column int, cond bool) bool {
+			if cond {
 				counts[mistake.kind][column]++
 				counts[len(mistakeKinds)][column]++
 			}
-			return isCounted
+			return cond
 		}
-		count(madeColumn, true)
+		countIf(madeColumn, true)
 		rule, err := rules.CompileNew(mistake.ruleSource(mistake.rule))
-		if count(refusedColumn, err != nil) {
+		if countIf(refusedColumn, err != nil) {
 			continue
 		}
-		passing, stopped := splitByAdvice(rule, good)
-		if !count(harmfulColumn, isTooMany(len(stopped), len(good))) {
+		passing, stopped := splitByAdvice(rule, goodPayments)
+		if !countIf(harmfulColumn, exceedsStopLimit(len(stopped), len(goodPayments))) {
 			continue
 		}
 		program := compile(t, mistake.ruleSource(active.Rules()...))
-		byLint := count(warnedColumn, len(program.Warnings()) > 0)
-		byTrial := count(triedColumn, isTooManyInTrial(t, active, program, yesterday))
-		byBrake := count(brakedColumn, isBraked(mistake.rule.ID, passing, stopped))
-		share := 100 * float64(len(stopped)) / float64(len(good))
-		t.Logf("%5.1f%% lint %-5v trial %-5v brake %-5v %s: %s: %s", share, byLint, byTrial, byBrake, mistakeKinds[mistake.kind].name, mistake.rule.ID, mistake.when)
-		if !byLint && !byTrial && !byBrake {
-			t.Errorf("nothing finds a mistake that stops %.1f%% of the good payments: rule %s: %s", share, mistake.rule.ID, mistake.when)
+		foundByLint := countIf(warnedColumn, len(program.Warnings()) > 0)
+		foundByTrial := countIf(triedColumn, trialExceedsStopLimit(t, active, program, yesterday))
+		foundByBrake := countIf(brakedColumn, isBraked(mistake.rule.ID, passing, stopped))
+		share := 100 * float64(len(stopped)) / float64(len(goodPayments))
+		t.Logf("%5.1f%% lint %-5v trial %-5v brake %-5v %s: %s: %s", share, foundByLint, foundByTrial, foundByBrake, mistakeKinds[mistake.kind].name, mistake.rule.ID, mistake.when)
+		if !foundByLint && !foundByTrial && !foundByBrake {
+			t.Errorf("undetected mistake stops %.1f%% of the good payments: rule %s: %s", share, mistake.rule.ID, mistake.when)
 		}
 	}
 	t.Log(mistakeTable(counts))
@@ -73,13 +75,13 @@ func compile(t *testing.T, source []byte) *rules.Program {
 	return program
 }
 
-// splitByAdvice runs rules over payments.
+// splitByAdvice partitions payments by whether program stops them.
 func splitByAdvice(program *rules.Program, payments []*apiv1.Decision) (passing, stopped []*apiv1.Decision) {
 	var facts rules.Facts
 	var decision rules.Decision
 	for _, d := range payments {
 		readFacts(d, &facts)
-		if program.Decide(&facts, &decision); stops(decision.Advice) {
+		if program.Decide(&facts, &decision); isStopping(decision.Advice) {
 			stopped = append(stopped, d)
 		} else {
 			passing = append(passing, d)
@@ -88,10 +90,13 @@ func splitByAdvice(program *rules.Program, payments []*apiv1.Decision) (passing,
 	return passing, stopped
 }
 
-// isTooMany reports whether the share of stopped payments reaches the default bound for a new rule set.
-func isTooMany(stopped, all int) bool { return stopped*1_000_000 >= int(risk.DefaultStopLimit)*all }
+// exceedsStopLimit reports whether the share of stopped payments reaches the default limit for a
+// new rule set.
+func exceedsStopLimit(stopped, total int) bool {
+	return stopped*1_000_000 >= int(risk.DefaultStopLimit)*total
+}
 
-func isTooManyInTrial(t *testing.T, active, program *rules.Program, payments []*apiv1.Decision) bool {
+func trialExceedsStopLimit(t *testing.T, active, program *rules.Program, payments []*apiv1.Decision) bool {
 	t.Helper()
 	trial := New(active, program, 0, func(uint32) *rules.Wants { return active.Wants() })
 	for _, d := range payments {
@@ -100,21 +105,21 @@ func isTooManyInTrial(t *testing.T, active, program *rules.Program, payments []*
 		}
 	}
 	result := trial.Result()
-	return isTooMany(int(result.Stopped.All.All.Payments), int(result.Passing.Payments))
+	return exceedsStopLimit(int(result.Stopped.All.All.Payments), int(result.Passing.Payments))
 }
 
-// isBraked reports whether the brake turns a rule off within a day. It draws 50 payments a second, each of another
-// payer.
+// isBraked reports whether the brake reverts a rule within a day. It simulates 50 payments a
+// second, each from a different payer.
 func isBraked(rule string, passing, stopped []*apiv1.Decision) bool {
-	random, day := rand.New(rand.NewPCG(3, 50)), brake.NewDayCounter(risk.DefaultStopLimit)
+	random, counter := rand.New(rand.NewPCG(3, 50)), brake.NewDayCounter(risk.DefaultStopLimit)
 	for range 50 * 24 * 60 * 60 {
 		i := random.IntN(len(passing) + len(stopped))
 		if i < len(passing) {
-			day.Add(random.Uint64(), 1, nil)
+			counter.Add(random.Uint64(), 1, nil)
 			continue
 		}
 		payee := stopped[i-len(passing)].Subjects[0].Tokens[0].Token
-		if day.Add(random.Uint64(), binary.LittleEndian.Uint64(payee), []string{rule}) != nil {
+		if counter.Add(random.Uint64(), binary.LittleEndian.Uint64(payee), []string{rule}) != nil {
 			return true
 		}
 	}

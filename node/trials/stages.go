@@ -6,8 +6,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// activeAndStagedRules returns the active rule set of the network, and the staged set. A staged set is active only at
-// some institutions yet. Each result is nil if there is no such set, or if this node cannot compile it.
+// activeAndStagedRules returns the network's active rule set and its staged set. A staged set is
+// being rolled out and so far runs only at some institutions. Either result is nil if the set does
+// not exist or does not compile.
 func (s *Service) activeAndStagedRules() (active, staged *rules.Program, err error) {
 	active = s.checker.Load().Program
 	stage, err := s.state.StagedRules()
@@ -17,7 +18,7 @@ func (s *Service) activeAndStagedRules() (active, staged *rules.Program, err err
 	if staged = s.compileVersion(stage.Version); !stage.IsInForceAt(s.Institution()) {
 		return active, staged, nil
 	}
-	head, err := s.state.RulesHead() // this node runs the staged set
+	head, err := s.state.RulesHead() // the checker runs the staged set, so look up the active set
 	return s.compileVersion(head.Active), staged, err
 }
 
@@ -38,14 +39,15 @@ func (s *Service) compileVersion(version uint32) *rules.Program {
 // stagedID returns the name that answers use for a rule of a staged set, such as large@3.
 func stagedID(id string, version uint32) string { return fmt.Sprintf("%s@%d", id, version) }
 
-// AddStaged also counts the hits of a staged set's rules, if they differ from the active rules. The rows have names as
-// in answers, such as large@3. Their field Live has the payments at nodes where the staged set is active.
+// AddStaged adds rows for the rules of a staged set that differ from the active rules. The rows are
+// named like large@3. Their Live field counts the payments at nodes that already run the staged
+// set.
 func (h *Hits) AddStaged(staged *rules.Program) {
 	activeRules := map[string]*rules.Rule{}
 	for _, r := range h.program.Rules() {
 		activeRules[r.ID] = r
 	}
-	h.staged, h.stagedRuleIndex = staged.Version, map[string]uint16{}
+	h.stagedVersion, h.stagedRuleIndex = staged.Version, map[string]uint16{}
 	for _, r := range staged.Rules() {
 		if active := activeRules[r.ID]; active != nil && sameRule(active, r) {
 			continue

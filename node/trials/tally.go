@@ -6,11 +6,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// payeeGroups is the number of groups into which the payees of a count are divided. Each group with payments has at
-// least one payee, and no payee has more payments than its group.
+// payeeGroups is the number of buckets into which a count hashes its payees. The buckets give a
+// lower bound on the number of payees, and an upper bound on the payments of any one payee.
 const payeeGroups = 256
 
-// addPayment adds a payment to a count.
 func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 	if c.Payees == nil {
 		c.Payees = make([]uint32, payeeGroups)
@@ -20,7 +19,7 @@ func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 	c.Sum += key
 }
 
-// subtractCount subtracts another count. All payments of that count must be in c.
+// subtractCount subtracts other, which must be a subset of c.
 func subtractCount(c *apiv1.Count, other *apiv1.Count) {
 	c.Payments -= other.Payments
 	c.Sum -= other.Sum
@@ -29,7 +28,7 @@ func subtractCount(c *apiv1.Count, other *apiv1.Count) {
 	}
 }
 
-// addTo adds the payment to a row, and to the row's counts of the payment's outcomes, such as approved or
+// addTo adds the payment to a tally's total and to the counts for its outcomes, such as approved or
 // charged_back.
 func (p *payment) addTo(t *apiv1.Tally) {
 	addPayment(t.All, p.key, p.payee)
@@ -40,7 +39,7 @@ func (p *payment) addTo(t *apiv1.Tally) {
 	}
 }
 
-// outcomeCounts returns the counts of a tally by the results of payments, in the order of outcomeNames.
+// outcomeCounts returns a tally's per-outcome counts, in the order of outcomeNames.
 func outcomeCounts(t *apiv1.Tally) []*apiv1.Count {
 	return []*apiv1.Count{t.Approved, t.Declined, t.ChargedBack, t.ConfirmedFraud, t.ConfirmedGood}
 }
@@ -58,116 +57,116 @@ func newTallies(names []string) []*apiv1.Tally {
 	return list
 }
 
-func joinCount(into **apiv1.Count, from *apiv1.Count) {
-	if from == nil {
+func joinCount(dst **apiv1.Count, src *apiv1.Count) {
+	if src == nil {
 		return
 	}
-	if *into == nil {
-		*into = &apiv1.Count{}
+	if *dst == nil {
+		*dst = &apiv1.Count{}
 	}
-	c := *into
-	c.Payments += from.Payments
-	c.Few += from.Few
-	c.Sum += from.Sum
+	c := *dst
+	c.Payments += src.Payments
+	c.Few += src.Few
+	c.Sum += src.Sum
 	if len(c.Payees) == 0 {
-		c.Payees = slices.Clone(from.Payees)
+		c.Payees = slices.Clone(src.Payees)
 		return
 	}
-	for i, n := range from.Payees[:min(len(from.Payees), len(c.Payees))] {
+	for i, n := range src.Payees[:min(len(src.Payees), len(c.Payees))] {
 		c.Payees[i] += n
 	}
 }
 
-func joinTally(into **apiv1.Tally, from *apiv1.Tally) {
-	if from == nil {
+func joinTally(dst **apiv1.Tally, src *apiv1.Tally) {
+	if src == nil {
 		return
 	}
-	if *into == nil {
-		*into = &apiv1.Tally{Name: from.Name}
+	if *dst == nil {
+		*dst = &apiv1.Tally{Name: src.Name}
 	}
-	t := *into
-	joinCount(&t.All, from.All)
-	joinCount(&t.Approved, from.Approved)
-	joinCount(&t.Declined, from.Declined)
-	joinCount(&t.ChargedBack, from.ChargedBack)
-	joinCount(&t.ConfirmedFraud, from.ConfirmedFraud)
-	joinCount(&t.ConfirmedGood, from.ConfirmedGood)
+	t := *dst
+	joinCount(&t.All, src.All)
+	joinCount(&t.Approved, src.Approved)
+	joinCount(&t.Declined, src.Declined)
+	joinCount(&t.ChargedBack, src.ChargedBack)
+	joinCount(&t.ConfirmedFraud, src.ConfirmedFraud)
+	joinCount(&t.ConfirmedGood, src.ConfirmedGood)
 }
 
-func joinTallies(into *[]*apiv1.Tally, from []*apiv1.Tally) {
-	for _, t := range from {
-		index := slices.IndexFunc(*into, func(o *apiv1.Tally) bool { return o.Name == t.Name })
+func joinTallies(dst *[]*apiv1.Tally, src []*apiv1.Tally) {
+	for _, t := range src {
+		index := slices.IndexFunc(*dst, func(row *apiv1.Tally) bool { return row.Name == t.Name })
 		if index < 0 {
-			index = len(*into)
-			*into = append(*into, nil)
+			index = len(*dst)
+			*dst = append(*dst, nil)
 		}
-		joinTally(&(*into)[index], t)
+		joinTally(&(*dst)[index], t)
 	}
 }
 
-func joinChange(into **apiv1.Change, from *apiv1.Change) {
-	if from == nil {
+func joinChange(dst **apiv1.Change, src *apiv1.Change) {
+	if src == nil {
 		return
 	}
-	if *into == nil {
-		*into = &apiv1.Change{}
+	if *dst == nil {
+		*dst = &apiv1.Change{}
 	}
-	c := *into
-	joinTally(&c.All, from.All)
-	joinTallies(&c.ByAdvice, from.ByAdvice)
-	joinTallies(&c.ByRule, from.ByRule)
-	joinTallies(&c.ByChannel, from.ByChannel)
-	joinTallies(&c.ByAmount, from.ByAmount)
+	c := *dst
+	joinTally(&c.All, src.All)
+	joinTallies(&c.ByAdvice, src.ByAdvice)
+	joinTallies(&c.ByRule, src.ByRule)
+	joinTallies(&c.ByChannel, src.ByChannel)
+	joinTallies(&c.ByAmount, src.ByAmount)
 }
 
-// joinReach merges two descriptions of the payments that a result covers: it merges the periods, and adds
-// up the payments.
-func joinReach(into **apiv1.Reach, from *apiv1.Reach) {
-	if from == nil {
+// joinReach merges src into dst. A Reach describes the time range and the payments that a result
+// covers.
+func joinReach(dst **apiv1.Reach, src *apiv1.Reach) {
+	if src == nil {
 		return
 	}
-	if *into == nil {
-		*into = &apiv1.Reach{}
+	if *dst == nil {
+		*dst = &apiv1.Reach{}
 	}
-	r := *into
-	if from.FromMs > r.FromMs {
-		r.FromMs, r.Cut = from.FromMs, from.Cut
+	r := *dst
+	if src.FromMs > r.FromMs {
+		r.FromMs, r.Cut = src.FromMs, src.Cut
 	}
-	r.ToMs = max(r.ToMs, from.ToMs)
-	joinCount(&r.Payments, from.Payments)
-	r.LeftOut += from.LeftOut
-	r.Institutions += from.Institutions
-	r.OutcomesCut = r.OutcomesCut || from.OutcomesCut
-	r.Missing = append(r.Missing, from.Missing...)
+	r.ToMs = max(r.ToMs, src.ToMs)
+	joinCount(&r.Payments, src.Payments)
+	r.LeftOut += src.LeftOut
+	r.Institutions += src.Institutions
+	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut
+	r.Missing = append(r.Missing, src.Missing...)
 }
 
-// JoinTrials adds the result of another node.
-func JoinTrials(into, from *apiv1.TrialResult) {
-	joinReach(&into.Reach, from.Reach)
-	joinCount(&into.Passing, from.Passing)
-	joinChange(&into.Stopped, from.Stopped)
-	joinChange(&into.Released, from.Released)
-	joinTallies(&into.Blind, from.Blind)
-	joinCount(&into.Unknown, from.Unknown)
-	into.Examples = append(into.Examples, from.Examples...)
-	into.Version = max(into.Version, from.Version)
-	if len(into.Hash) == 0 {
-		into.Hash = from.Hash
+// JoinTrials adds src, the result of another node, to dst.
+func JoinTrials(dst, src *apiv1.TrialResult) {
+	joinReach(&dst.Reach, src.Reach)
+	joinCount(&dst.Passing, src.Passing)
+	joinChange(&dst.Stopped, src.Stopped)
+	joinChange(&dst.Released, src.Released)
+	joinTallies(&dst.Blind, src.Blind)
+	joinCount(&dst.Unknown, src.Unknown)
+	dst.Examples = append(dst.Examples, src.Examples...)
+	dst.Version = max(dst.Version, src.Version)
+	if len(dst.Hash) == 0 {
+		dst.Hash = src.Hash
 	}
 }
 
-// JoinHits adds the result of another node.
-func JoinHits(into, from *apiv1.HitsResult) {
-	joinReach(&into.Reach, from.Reach)
-	into.Version = max(into.Version, from.Version)
-	for _, r := range from.Rules {
-		index := slices.IndexFunc(into.Rules, func(o *apiv1.RuleHits) bool { return o.Rule == r.Rule })
+// JoinHits adds src, the result of another node, to dst.
+func JoinHits(dst, src *apiv1.HitsResult) {
+	joinReach(&dst.Reach, src.Reach)
+	dst.Version = max(dst.Version, src.Version)
+	for _, r := range src.Rules {
+		index := slices.IndexFunc(dst.Rules, func(row *apiv1.RuleHits) bool { return row.Rule == r.Rule })
 		if index < 0 {
-			index = len(into.Rules)
-			into.Rules = append(into.Rules, &apiv1.RuleHits{Rule: r.Rule, Mode: r.Mode})
+			index = len(dst.Rules)
+			dst.Rules = append(dst.Rules, &apiv1.RuleHits{Rule: r.Rule, Mode: r.Mode})
 		}
-		joinTally(&into.Rules[index].Live, r.Live)
-		joinTally(&into.Rules[index].Shadow, r.Shadow)
-		joinTallies(&into.Rules[index].ByAdvice, r.ByAdvice)
+		joinTally(&dst.Rules[index].Live, r.Live)
+		joinTally(&dst.Rules[index].Shadow, r.Shadow)
+		joinTallies(&dst.Rules[index].ByAdvice, r.ByAdvice)
 	}
 }

@@ -19,8 +19,8 @@ func compileRules(t testing.TB, lines ...string) *rules.Program {
 	t.Helper()
 	text := ruleSetHead
 	for _, line := range lines {
-		part := strings.SplitN(line, " ", 3)
-		text += fmt.Sprintf("  - {id: %s, phase: [pre, in], advice: %s, when: '%s', reason: {en: x, zh: x}}\n", part[0], part[1], part[2])
+		fields := strings.SplitN(line, " ", 3)
+		text += fmt.Sprintf("  - {id: %s, phase: [pre, in], advice: %s, when: '%s', reason: {en: x, zh: x}}\n", fields[0], fields[1], fields[2])
 	}
 	p, err := rules.Compile([]byte(text))
 	if err != nil {
@@ -31,18 +31,18 @@ func compileRules(t testing.TB, lines ...string) *rules.Program {
 
 const noon = int64(1_790_000_000_000)
 
-// newAnswer returns an answer to a payment to a payee. The amount is in units of 10 yuan.
-func newAnswer(number int, transaction string, amount int64, payee byte, change ...func(*apiv1.Decision)) *apiv1.Decision {
+// newAnswer returns a recorded decision that allows a payment. amount is in units of 10 yuan.
+func newAnswer(number int, transactionID string, amount int64, payee byte, options ...func(*apiv1.Decision)) *apiv1.Decision {
 	var id decisions.ID
-	at := noon + int64(number)
-	binary.BigEndian.PutUint16(id[:2], uint16(at>>32))
-	binary.BigEndian.PutUint32(id[2:6], uint32(at))
+	atMillis := noon + int64(number)
+	binary.BigEndian.PutUint16(id[:2], uint16(atMillis>>32))
+	binary.BigEndian.PutUint32(id[2:6], uint32(atMillis))
 	binary.BigEndian.PutUint64(id[8:], uint64(number))
-	d := &apiv1.Decision{Id: id.String(), AtMs: at, Payment: &apiv1.Payment{TransactionId: transaction, Amount: amount * 1000, Currency: "CNY", Phase: "in", Channel: "app"},
+	d := &apiv1.Decision{Id: id.String(), AtMs: atMillis, Payment: &apiv1.Payment{TransactionId: transactionID, Amount: amount * 1000, Currency: "CNY", Phase: "in", Channel: "app"},
 		Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: append([]byte{payee}, make([]byte, 15)...)}}}},
 		Answer:   &apiv1.CheckResponse{Advice: "allow", RulesVersion: 1}}
-	for _, changeDecision := range change {
-		changeDecision(d)
+	for _, option := range options {
+		option(d)
 	}
 	return d
 }
@@ -53,11 +53,11 @@ func withListing(advice string) func(*apiv1.Decision) {
 	}
 }
 
-func newOutcome(transaction, result string, at int64) *apiv1.PaymentOutcome {
-	return &apiv1.PaymentOutcome{TransactionId: transaction, Result: result, AtMs: at}
+func newOutcome(transactionID, result string, atMillis int64) *apiv1.PaymentOutcome {
+	return &apiv1.PaymentOutcome{TransactionId: transactionID, Result: result, AtMs: atMillis}
 }
 
-// runTrial returns the result that the institution itself sees.
+// runTrial feeds answers and outcomes to trial and returns the exact result.
 func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	t.Helper()
 	for _, d := range answers {
@@ -75,7 +75,7 @@ func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ..
 	return result
 }
 
-// formatChange writes a change as "2: rule large 2; deny 2; …".
+// formatChange formats a change as "TOTAL; ROW COUNT; ROW COUNT; …".
 func formatChange(c *apiv1.Change) string {
 	parts := []string{fmt.Sprint(c.All.All.Payments)}
 	for _, list := range [][]*apiv1.Tally{c.ByRule, c.ByAdvice, c.ByChannel, c.ByAmount} {
@@ -92,8 +92,8 @@ func withoutCounters(*testing.T) func(uint32) *rules.Wants {
 
 func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 	active := compileRules(t, "huge deny payment.amount >= 900000", "odd observe payment.amount == 7000")
-	tried := compileRules(t, "large deny payment.amount >= 500000", "round step_up payment.amount == 600000", "small observe payment.amount < 5000")
-	trial := New(active, tried, 5, withoutCounters(t))
+	candidate := compileRules(t, "large deny payment.amount >= 500000", "round step_up payment.amount == 600000", "small observe payment.amount < 5000")
+	trial := New(active, candidate, 5, withoutCounters(t))
 	result := runTrial(t, trial, []*apiv1.Decision{
 		newAnswer(1, "passes-both", 10, 1),
 		newAnswer(2, "observed", 7, 1),
@@ -104,7 +104,7 @@ func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 		newAnswer(7, "listed-mildly", 700, 3, withListing("observe")),
 	})
 	if result.Reach.Payments.Payments != 7 || result.Passing.Payments != 5 {
-		t.Errorf("%v payments, %v pass", result.Reach.Payments, result.Passing)
+		t.Errorf("got %v payments and %v passing, want 7 and 5", result.Reach.Payments, result.Passing)
 	}
 	if got, want := formatChange(result.Stopped), "3; large 3; round 1; deny 3; app 3; 1,000 to 9,999 3"; got != want {
 		t.Errorf("stopped: %s\nwant     %s", got, want)
@@ -112,13 +112,13 @@ func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 	if got := formatChange(result.Released); got != "0" {
 		t.Errorf("released: %s", got)
 	}
-	reversed := runTrial(t, New(tried, active, 5, withoutCounters(t)), []*apiv1.Decision{newAnswer(3, "new", 500, 1), newAnswer(5, "stopped-by-both", 950, 3)})
+	reversed := runTrial(t, New(candidate, active, 5, withoutCounters(t)), []*apiv1.Decision{newAnswer(3, "new", 500, 1), newAnswer(5, "stopped-by-both", 950, 3)})
 	if got, want := formatChange(reversed.Released), "1; large 1; deny 1; app 1; 1,000 to 9,999 1"; got != want {
 		t.Errorf("with the rule sets exchanged, released: %s\nwant %s", got, want)
 	}
 }
 
-// A rule that asks for step_up does not stop a payer that was identified already.
+// step_up requests identity verification, so it does not stop a payer who is already verified.
 func TestIdentifiedPayerIsStoppedOnlyByStricterRules(t *testing.T) {
 	identified := func(d *apiv1.Decision) {
 		d.Answer.Reasons = []*apiv1.Reason{{Listing: "12.0", Advice: "step_up"}, {Rule: "identity_check", Advice: "allow"}}
@@ -131,15 +131,15 @@ func TestIdentifiedPayerIsStoppedOnlyByStricterRules(t *testing.T) {
 }
 
 func TestPaymentWithSeveralAnswersCountsOnce(t *testing.T) {
-	active, tried := compileRules(t, "look-up deny payment.mcc == \"7995\""), compileRules(t, "large deny payment.amount >= 500000")
+	active, candidate := compileRules(t, "look-up deny payment.mcc == \"7995\""), compileRules(t, "large deny payment.amount >= 500000")
 	isGambling := func(d *apiv1.Decision) { d.Payment.Mcc = "7995" }
-	result := runTrial(t, New(active, tried, 5, withoutCounters(t)), []*apiv1.Decision{
+	result := runTrial(t, New(active, candidate, 5, withoutCounters(t)), []*apiv1.Decision{
 		newAnswer(9, "T-1", 500, 1), newAnswer(8, "T-1", 500, 1), newAnswer(7, "T-1", 0, 1),
 		newAnswer(6, "T-2", 500, 1), newAnswer(5, "T-2", 0, 1, isGambling), // the active set stops this answer
-		newAnswer(4, "", 500, 1), newAnswer(3, "", 500, 1), // without a number, these are two payments
+		newAnswer(4, "", 500, 1), newAnswer(3, "", 500, 1), // no transaction ID, so these count separately
 	})
 	if result.Reach.Payments.Payments != 4 || result.Passing.Payments != 3 || result.Stopped.All.All.Payments != 3 || len(result.Examples) != 3 {
-		t.Errorf("%v payments, %v pass, %v stopped, %d examples", result.Reach.Payments, result.Passing, result.Stopped.All.All, len(result.Examples))
+		t.Errorf("got %v payments, %v passing, %v stopped, %d examples; want 4, 3, 3, 3", result.Reach.Payments, result.Passing, result.Stopped.All.All, len(result.Examples))
 	}
 }
 
@@ -152,16 +152,16 @@ func TestLastOutcomeCountsAndWrongStopsComeFirst(t *testing.T) {
 	if all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || all.ChargedBack.Payments != 0 || all.Approved.Payments != 1 {
 		t.Errorf("outcomes: %v", all)
 	}
-	var shown []string
+	var got []string
 	for _, e := range result.Examples {
-		shown = append(shown, e.TransactionId+" "+e.Outcome+" "+strings.Join(e.Rules, ","))
+		got = append(got, e.TransactionId+" "+e.Outcome+" "+strings.Join(e.Rules, ","))
 	}
-	if want := []string{"good confirmed_good all", "open  all"}; !slices.Equal(shown, want) {
-		t.Errorf("examples %q, want %q", shown, want)
+	if want := []string{"good confirmed_good all", "open  all"}; !slices.Equal(got, want) {
+		t.Errorf("examples %q, want %q", got, want)
 	}
 }
 
-// Payments to two payees have the same number, and one of these payments was a fraud.
+// Payments to two payees share a transaction ID. Only one of the payments is a fraud.
 func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
 	trial := New(nil, compileRules(t, "all deny payment.amount >= 0"), 2, withoutCounters(t))
 	first, second := newAnswer(5, "42", 1, 1), newAnswer(4, "42", 1, 2)
@@ -169,7 +169,7 @@ func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
 	fraud.DecisionId = second.Id
 	result := runTrial(t, trial, []*apiv1.Decision{first, second, newAnswer(3, "42", 1, 2), newAnswer(2, "null", 1, 1), newAnswer(1, "null", 1, 1)}, fraud)
 	if all := result.Stopped.All; all.All.Payments != 4 || all.ConfirmedFraud.Payments != 1 {
-		t.Errorf("%d payments, %d frauds", all.All.Payments, all.ConfirmedFraud.Payments)
+		t.Errorf("got %d payments and %d frauds, want 4 and 1", all.All.Payments, all.ConfirmedFraud.Payments)
 	}
 	for _, e := range result.Examples {
 		if (e.Outcome != "") != (e.DecisionId == second.Id) {
@@ -178,23 +178,23 @@ func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
 	}
 }
 
-// If a rule reads a counter that nodes did not have at the time, the result must name the rule. The rule must not be
-// tried as if the counter were zero.
-func TestRuleWithoutCountersIsNamed(t *testing.T) {
-	earlier := compileRules(t, "often observe payer.count_1h > 3")
-	tried := compileRules(t, "often deny payer.count_1h > 3", "daily deny payer.count_24h > 3", "payees deny payee.count_1h > 3", "large deny payment.amount > 0")
-	result := runTrial(t, New(nil, tried, 0, func(version uint32) *rules.Wants {
+// A rule that reads a counter which was not recorded at the time must be reported as untestable,
+// not evaluated with a zero counter.
+func TestRuleWithoutCountersIsReported(t *testing.T) {
+	oldRules := compileRules(t, "often observe payer.count_1h > 3")
+	candidate := compileRules(t, "often deny payer.count_1h > 3", "daily deny payer.count_24h > 3", "payees deny payee.count_1h > 3", "large deny payment.amount > 0")
+	result := runTrial(t, New(nil, candidate, 0, func(version uint32) *rules.Wants {
 		if version == 1 {
-			return earlier.Wants()
+			return oldRules.Wants()
 		}
-		return nil // the rule set is not stored any more
+		return nil // no longer stored
 	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
 	var got []string
 	for _, b := range result.Blind {
 		got = append(got, fmt.Sprint(b.Name, " ", b.All.Payments))
 	}
 	if want := []string{"daily 3", "often 1", "payees 3"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestHitsCountOnlyUnchangedConditions(t *testing.T) {
 		got = append(got, line)
 	}
 	if want := []string{"large 2 0 step_up 1 deny 1", "watch 0 1", "never 0 0"}; !slices.Equal(got, want) || result.Reach.Payments.Payments != 4 {
-		t.Errorf("%q of %v payments, want %q", got, result.Reach.Payments, want)
+		t.Errorf("got %q for %v payments, want %q", got, result.Reach.Payments, want)
 	}
 }
 
@@ -262,6 +262,6 @@ func TestHitsIncludeStagedRules(t *testing.T) {
 		got = append(got, fmt.Sprint(r.Rule, " ", r.Live.All.Payments, " ", r.Shadow.All.Payments))
 	}
 	if want := []string{"large 1 0", "same 2 0", "large@3 1 2", "new@3 0 1"}; !slices.Equal(got, want) {
-		t.Errorf("%q, want %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
