@@ -1,5 +1,5 @@
-// Package config reads and validates a node's configuration file. The comments of the settings are
-// their manual.
+// Package config reads and validates a node's configuration file. The user manual is generated from
+// the comments on the settings.
 package config
 
 import (
@@ -14,39 +14,41 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// Config is the whole configuration. It is one YAML file. Each key can be overridden by an
-// environment variable: RISKNET_NODE_ and the key in capitals, with _ for each dot, such as
-// RISKNET_NODE_STALE_MAX_AGE. Unknown keys are refused. File paths are relative to the file. The
-// comments of the fields are the manual: docs/config.md and example.yaml are generated from them.
+// Config is a node's configuration, read from one YAML file. Unknown keys are rejected, and file
+// paths are relative to the file. Each key can be overridden by an environment variable, such as
+// RISKNET_NODE_STALE_MAX_AGE for stale.max_age.
+//
+// docs/config.md and example.yaml are generated from the field comments.
 type Config struct {
-	// The name of the node, such as n1. People, logs and `cluster status` use it.
+	// The name of the node, such as n1. It appears in logs and in `cluster status`.
 	Name string `yaml:"name"`
 	// The id of the node, 32 hex digits, as in its record in the ledger.
 	ID string `yaml:"id"`
-	// The id of the network, 64 hex digits. It is the id of its founding command. The node refuses
-	// a data directory of another network.
+	// The id of the network, 64 hex digits. It is the hash of the command that founded the network.
+	// The node refuses a data directory that belongs to another network.
 	Network string `yaml:"network"`
 	// Directory of the state, the ledger and the log. No other program is allowed to write to it.
 	Data string `yaml:"data"`
-	// Directory in which the node records how much data it has had. With this record, the node
-	// recognises an old or copied data directory. So the directory must be outside of `data`, and
-	// must never be in the same backup.
+	// Directory in which the node records the size of its data. The node uses this record to detect
+	// an old or copied data directory. It must therefore be outside of `data`, and must never be in
+	// the same backup.
 	Anchor string `yaml:"anchor"`
-	// File of the token keys, with mode 0600. Each line is "EPOCH HEX". The hub provides the keys.
+	// File of the keys with which identifiers are hashed into tokens, with mode 0600. Each line is
+	// "EPOCH HEX". The hub provides the keys.
 	TokenKeys string `yaml:"token_keys"`
 	// File of the Ed25519 key (PEM, PKCS#8) that signs this node's checkpoints.
 	LogKey string `yaml:"log_key"`
-	// File of signed commands that create a new network. Only the first node has such a file. The node
-	// waits until all nodes that the commands name have answered that they have no data. Then it applies
-	// the commands, writes FILE.done beside the file, and ignores the file from then on.
+	// File of signed commands that create a new network. Only the first node needs it. The node
+	// waits until all nodes listed in the commands have confirmed that they have no data. Then it
+	// applies the commands, writes FILE.done next to the file, and ignores the file from then on.
 	Founding string `yaml:"founding"`
 	// Other institutions whose programs may use this node as their own. The node always serves its
 	// own institution and the hub.
 	Serves []string `yaml:"serves"`
-	// The reporting id, 32 hex digits, of the institution that runs this node. With this id,
-	// answers have `"unenforced": true` while the institution is not live, and the command line
-	// prints `"enforced": false`. Without it, the node raises an alarm. The node does not send the
-	// id to anybody.
+	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
+	// find out whether the institution is live. Until then, answers contain `"unenforced": true`,
+	// and the command line prints `"enforced": false`. If the id is missing, the node raises an
+	// alarm. The node does not send the id to anybody.
 	Reporter string `yaml:"reporter"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
@@ -74,18 +76,18 @@ type Config struct {
 // Velocity: velocity (事中交易动态). The node remembers the payments that it has checked, for rules that
 // count them.
 type Velocity struct {
-	// Number of subjects that the node remembers. Each needs 1,600 bytes of memory once a payment
-	// has named it. With 0, all counts of payments are zero for rules.
+	// Number of subjects, such as payers and payees, that the node remembers. Each needs 1,600
+	// bytes of memory after its first payment. With 0, rules see all payment counts as zero.
 	Subjects int `yaml:"subjects"`
-	// Number of payments that the node remembers, so that a payment that is checked again within a
-	// day counts once. Each needs 8 bytes for every subject that rules count. A whole day of 100
-	// payments a second, with three such subjects each, needs 26 million. 0 means 32 for each of
-	// `dynamics.subjects`.
+	// Number of payments that the node remembers, so that a payment counts only once if it is
+	// checked again within a day. Each payment needs 8 bytes per counted subject. A whole day of
+	// 100 payments a second, with three counted subjects each, needs a value of 26 million. 0 means
+	// 32 times `dynamics.subjects`.
 	Payments int `yaml:"payments"`
-	// Number of customers' identifiers whose usual amounts the node remembers for half a year, beside
-	// `dynamics.subjects`. Each needs up to 44 bytes of memory once it has paid. With 0, there are as many
-	// as fit into an eighth of the memory that the node may use, together with `dynamics.subjects`
-	// and `dynamics.payments`.
+	// Number of customer identifiers whose usual amounts the node remembers for half a year, in
+	// addition to `dynamics.subjects`. Each needs up to 44 bytes of memory after its first payment.
+	// With 0, the node picks the number so that this setting, `dynamics.subjects` and
+	// `dynamics.payments` together use an eighth of its memory.
 	Habits int `yaml:"habits"`
 	// Saves subjects and payments in `data`, so that a restart loses at most the last minute of
 	// them. A subject needs about 150 to 900 bytes on disk. With `false`, all counts start at 0
@@ -124,22 +126,21 @@ type TLS struct {
 	Certificate string `yaml:"certificate"`
 	// The private key of the certificate.
 	Key string `yaml:"key"`
-	// Certificates of the CAs with which this node's institution certifies its own programs, and
-	// their revocation lists. A program with a certificate of such a CA may use this node as a
-	// program of the institution. Its role is operator if the organizational unit (OU) is
-	// `operator`, and member otherwise. Other nodes do not accept these certificates. Leave this
-	// empty if the hub issues all certificates.
+	// CA certificates and revocation lists with which this node's institution certifies its own
+	// programs. A program with a certificate from one of these CAs may use this node on behalf of
+	// the institution. Its role is operator if the organizational unit (OU) is `operator`, and
+	// member otherwise. Other nodes do not accept these certificates. Leave this empty if the hub
+	// issues all certificates.
 	Programs string `yaml:"programs"`
 }
 
 // Stale: the answers of a node that has lost contact with the leader.
 type Stale struct {
-	// How often the node asks the leader which entries are committed. While the network is quiet,
-	// the age of an answer stays below about this.
+	// How often the node asks the leader which entries are committed. In an idle network, this is
+	// roughly the maximum age of the node's data.
 	AskEvery time.Duration `yaml:"ask_every"`
-	// Age of the node's data from which its answers are stale. Stale answers advise at least
-	// `stale.advice`, and the node is not ready. The value must be at least four times
-	// `stale.ask_every`.
+	// Age at which the node's data becomes stale. Stale answers advise at least `stale.advice`, and
+	// the node is not ready. The value must be at least four times `stale.ask_every`.
 	MaxAge time.Duration `yaml:"max_age"`
 	// The mildest advice of a stale answer: observe, step_up, limit, delay_settlement, hold_funds
 	// or deny.
@@ -155,13 +156,13 @@ type Disk struct {
 	VerifyEvery time.Duration `yaml:"verify_every"`
 }
 
-// Journal: the checks of the node's own institution that the node remembers. If a listing changes
-// later, the institution gets an alert. If one of these settings is 0, there is no journal.
+// Journal: a record of the institution's past checks. If a listing changes later, the institution
+// gets an alert about the affected payments. Setting either value to 0 turns the journal off.
 type Journal struct {
 	// How long a check and an alert are kept.
 	Keep time.Duration `yaml:"keep"`
-	// About how many bytes of disk the checks may take. If they need more, the oldest are deleted
-	// early.
+	// Approximate disk space for the journal, in bytes. If it is exceeded, the oldest checks are
+	// deleted early.
 	Bytes int64 `yaml:"bytes"`
 }
 
@@ -212,8 +213,8 @@ type Limits struct {
 	SubmitWait time.Duration `yaml:"submit_wait"`
 	// How long a check may wait until the node has reached the check's min_size.
 	SizeWait time.Duration `yaml:"size_wait"`
-	// How long a check may wait for its turn under load. A check that would wait longer is refused
-	// at once (RESOURCE_EXHAUSTED), so that the others are answered in time.
+	// How long a check may be queued under load. A check that would wait longer is refused at once
+	// (RESOURCE_EXHAUSTED), so that the other checks are answered in time.
 	CheckWait time.Duration `yaml:"check_wait"`
 }
 
@@ -225,7 +226,7 @@ type Log struct {
 	Format string `yaml:"format"`
 }
 
-// Default returns the configuration with the default of each setting.
+// Default returns the default configuration.
 func Default() Config {
 	return Config{
 		Data:          "data",
@@ -249,11 +250,11 @@ const envPrefix = "RISKNET_NODE_"
 
 // Load reads a configuration file, and applies the environment variables.
 func Load(path string) (Config, error) {
-	text, err := settings.ReadFile(path, settings.MaxBytes)
+	data, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
 		return Default(), fmt.Errorf("config: %s: %w; name a YAML file that can be read", path, err)
 	}
-	cfg, err := parse(path, text, os.Environ())
+	cfg, err := parse(path, data, os.Environ())
 	if err != nil {
 		return cfg, err
 	}
@@ -261,22 +262,22 @@ func Load(path string) (Config, error) {
 }
 
 // parse decodes and validates a configuration file. It does not use the disk.
-func parse(path string, text []byte, environment []string) (Config, error) {
+func parse(path string, data []byte, environment []string) (Config, error) {
 	cfg := Default()
-	if err := settings.Decode(keepLastReporter(text), &cfg); err != nil {
+	if err := settings.Decode(keepLastReporter(data), &cfg); err != nil {
 		return cfg, fmt.Errorf("config %s: %w", path, err)
 	}
-	names := map[string]string{}
+	keyByVariable := map[string]string{}
 	settings.Each(cfg, func(key string, _ any) {
-		names[envPrefix+strings.ToUpper(strings.ReplaceAll(key, ".", "_"))] = key
+		keyByVariable[envPrefix+strings.ToUpper(strings.ReplaceAll(key, ".", "_"))] = key
 	})
 	for _, variable := range environment {
 		name, value, _ := strings.Cut(variable, "=")
 		if !strings.HasPrefix(name, envPrefix) {
 			continue
 		}
-		key, known := names[name]
-		if !known {
+		key, ok := keyByVariable[name]
+		if !ok {
 			return cfg, fmt.Errorf("environment: %s is not a setting; write a key of the configuration file in capitals after %s, with _ for each dot", name, envPrefix)
 		}
 		if err := settings.Set(&cfg, key, value); err != nil {
@@ -288,13 +289,13 @@ func parse(path string, text []byte, environment []string) (Config, error) {
 	return cfg, cfg.validate()
 }
 
-// YAML returns the text of a configuration file. It leaves out settings that have their default.
+// YAML encodes the configuration, omitting settings that have their default value.
 func (c Config) YAML() ([]byte, error) { return settings.Encode(c, Default()) }
 
-// keepLastReporter removes all lines with the key reporter except the last one. The instructions of
-// the first release tell people and scripts to append this line, and the file may have one already.
-func keepLastReporter(text []byte) []byte {
-	lines, last := bytes.SplitAfter(text, []byte("\n")), -1
+// keepLastReporter removes all "reporter:" lines except the last. The first release's instructions
+// told users to append this line, so files may contain duplicates.
+func keepLastReporter(data []byte) []byte {
+	lines, last := bytes.SplitAfter(data, []byte("\n")), -1
 	for i, line := range lines {
 		if !bytes.HasPrefix(line, []byte("reporter:")) {
 			continue

@@ -11,15 +11,14 @@ import (
 type Decisions struct {
 	// How long an answer is kept, 1h to 87600h. A chargeback can come after four months.
 	Keep time.Duration `yaml:"keep"`
-	// How long answers of `allow` are kept. Most answers are of this kind. 0 means as long as
-	// `keep`.
+	// How long `allow` answers are kept. Most answers are `allow`. 0 means as long as `keep`.
 	KeepAllowed time.Duration `yaml:"keep_allowed"`
-	// About how many bytes of disk the answers may take, at least 64 MiB. If they need more, the
-	// oldest are deleted early. Answers of `allow` never replace other answers. [Earlier
-	// answers](decisions.md#how-long-answers-are-kept) says how many bytes you need.
+	// Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded, the
+	// oldest answers are deleted early. `allow` answers never displace other answers. See [Earlier
+	// answers](decisions.md#how-long-answers-are-kept) for how many bytes you need.
 	Bytes int64 `yaml:"bytes"`
-	// Maximum number of answers of `allow` that are stored in a second. All other answers are
-	// always stored. Each takes about 2 microseconds of a core. Answers that are left out are
+	// Maximum number of `allow` answers that are stored per second. All other answers are always
+	// stored. Storing an answer takes about 2 microseconds of CPU time. Skipped answers are
 	// counted, and look-ups report their number.
 	Allowed int `yaml:"allowed"`
 }
@@ -47,10 +46,10 @@ type ResponseCodes struct {
 }
 
 const (
-	minDecisionBytes = 64 << 20
-	minDecisionKeep  = time.Hour
-	maxDecisionKeep  = 10 * year
-	maxAllowed       = 1_000_000
+	minDecisionBytes    = 64 << 20
+	minDecisionKeep     = time.Hour
+	maxDecisionKeep     = 10 * year
+	maxAllowedPerSecond = 1_000_000
 )
 
 func (d *Decisions) validate() error {
@@ -66,14 +65,14 @@ func (d *Decisions) validate() error {
 	if d.Bytes != 0 && d.Bytes < minDecisionBytes {
 		return fmt.Errorf("decisions.bytes: %d is too little; give %d or more, or 0 to keep none", d.Bytes, minDecisionBytes)
 	}
-	if d.Allowed < 0 || d.Allowed > maxAllowed {
-		return fmt.Errorf("decisions.allowed: %d; give 0 to %d", d.Allowed, maxAllowed)
+	if d.Allowed < 0 || d.Allowed > maxAllowedPerSecond {
+		return fmt.Errorf("decisions.allowed: %d; give 0 to %d", d.Allowed, maxAllowedPerSecond)
 	}
 	return nil
 }
 
-// validate also refuses codes with which a host that reads only the code would approve a denied
-// payment.
+// validate checks the format of the codes. It also requires deny to differ from the approving
+// codes, because some payment hosts read only the code.
 func (r *ResponseCodes) validate() error {
 	for _, setting := range []struct{ advice, code string }{{"allow", r.Allow}, {"observe", r.Observe}, {"step_up", r.StepUp}, {"limit", r.Limit},
 		{"delay_settlement", r.DelaySettlement}, {"hold_funds", r.HoldFunds}, {"deny", r.Deny}} {

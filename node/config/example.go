@@ -2,8 +2,8 @@ package config
 
 import _ "embed"
 
-// Example is the text of a configuration file with every key and its meaning. It can be loaded.
-// Keys without a default have placeholders.
+// Example is a valid configuration file that documents every key. Keys without a default have
+// placeholder values.
 //
 //go:embed example.yaml
 var Example string

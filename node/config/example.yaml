@@ -1,46 +1,46 @@
 # The configuration of a node. A key after # has its default, or shows an example.
 # File paths are relative to the directory of this file.
 
-# The name of the node, such as n1. People, logs and cluster status use it.
+# The name of the node, such as n1. It appears in logs and in cluster status.
 name: n1
 
 # The id of the node, 32 hex digits, as in its record in the ledger.
 id: 00112233445566778899aabbccddeeff
 
-# The id of the network, 64 hex digits. It is the id of its founding command. The node
-# refuses a data directory of another network.
+# The id of the network, 64 hex digits. It is the hash of the command that founded the
+# network. The node refuses a data directory that belongs to another network.
 network: 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
 
 # Directory of the state, the ledger and the log. No other program is allowed to write to
 # it.
 #data: data
 
-# Directory in which the node records how much data it has had. With this record, the node
-# recognises an old or copied data directory. So the directory must be outside of data,
-# and must never be in the same backup.
+# Directory in which the node records the size of its data. The node uses this record to
+# detect an old or copied data directory. It must therefore be outside of data, and must
+# never be in the same backup.
 #anchor: anchor
 
-# File of the token keys, with mode 0600. Each line is "EPOCH HEX". The hub provides the
-# keys.
+# File of the keys with which identifiers are hashed into tokens, with mode 0600. Each
+# line is "EPOCH HEX". The hub provides the keys.
 token_keys: token.keys
 
 # File of the Ed25519 key (PEM, PKCS#8) that signs this node's checkpoints.
 log_key: log.key
 
-# File of signed commands that create a new network. Only the first node has such a file.
-# The node waits until all nodes that the commands name have answered that they have no
-# data. Then it applies the commands, writes FILE.done beside the file, and ignores the
-# file from then on.
+# File of signed commands that create a new network. Only the first node needs it. The
+# node waits until all nodes listed in the commands have confirmed that they have no data.
+# Then it applies the commands, writes FILE.done next to the file, and ignores the file
+# from then on.
 #founding: founding.bin
 
 # Other institutions whose programs may use this node as their own. The node always serves
 # its own institution and the hub.
 #serves: [member-2, member-3]
 
-# The reporting id, 32 hex digits, of the institution that runs this node. With this id,
-# answers have "unenforced": true while the institution is not live, and the command line
-# prints "enforced": false. Without it, the node raises an alarm. The node does not send
-# the id to anybody.
+# The reporting id, 32 hex digits, of the institution that runs this node. The node uses
+# it to find out whether the institution is live. Until then, answers contain
+# "unenforced": true, and the command line prints "enforced": false. If the id is missing,
+# the node raises an alarm. The node does not send the id to anybody.
 #reporter: ffeeddccbbaa99887766554433221100
 
 # Turns gRPC reflection on. Leave it off in production.
@@ -73,19 +73,19 @@ tls:
   certificate: tls.pem
   # The private key of the certificate.
   key: tls.key
-  # Certificates of the CAs with which this node's institution certifies its own programs,
-  # and their revocation lists. A program with a certificate of such a CA may use this
-  # node as a program of the institution. Its role is operator if the organizational unit
-  # (OU) is operator, and member otherwise. Other nodes do not accept these certificates.
-  # Leave this empty if the hub issues all certificates.
+  # CA certificates and revocation lists with which this node's institution certifies its
+  # own programs. A program with a certificate from one of these CAs may use this node on
+  # behalf of the institution. Its role is operator if the organizational unit (OU) is
+  # operator, and member otherwise. Other nodes do not accept these certificates. Leave
+  # this empty if the hub issues all certificates.
   #programs: 
 
 # The answers of a node that has lost contact with the leader.
 stale:
-  # How often the node asks the leader which entries are committed. While the network is
-  # quiet, the age of an answer stays below about this.
+  # How often the node asks the leader which entries are committed. In an idle network,
+  # this is roughly the maximum age of the node's data.
   #ask_every: 250ms
-  # Age of the node's data from which its answers are stale. Stale answers advise at least
+  # Age at which the node's data becomes stale. Stale answers advise at least
   # stale.advice, and the node is not ready. The value must be at least four times
   # stale.ask_every.
   #max_age: 30s
@@ -102,14 +102,14 @@ disk:
   # needs it.
   #verify_every: 1h
 
-# The checks of the node's own institution that the node remembers. If a listing changes
-# later, the institution gets an alert. If one of these settings is 0, there is no
-# journal.
+# A record of the institution's past checks. If a listing changes later, the institution
+# gets an alert about the affected payments. Setting either value to 0 turns the journal
+# off.
 journal:
   # How long a check and an alert are kept.
   #keep: 720h
-  # About how many bytes of disk the checks may take. If they need more, the oldest are
-  # deleted early.
+  # Approximate disk space for the journal, in bytes. If it is exceeded, the oldest checks
+  # are deleted early.
   #bytes: 2147483648
 
 # Lists that the institution imports. All nodes of the institution need the same settings.
@@ -158,8 +158,8 @@ limits:
   #submit_wait: 10s
   # How long a check may wait until the node has reached the check's min_size.
   #size_wait: 2s
-  # How long a check may wait for its turn under load. A check that would wait longer is
-  # refused at once (RESOURCE_EXHAUSTED), so that the others are answered in time.
+  # How long a check may be queued under load. A check that would wait longer is refused
+  # at once (RESOURCE_EXHAUSTED), so that the other checks are answered in time.
   #check_wait: 10ms
 
 # The node's log, which goes to standard error.
@@ -172,18 +172,19 @@ log:
 # Velocity (事中交易动态). The node remembers the payments that it has checked, for
 # rules that count them.
 dynamics:
-  # Number of subjects that the node remembers. Each needs 1,600 bytes of memory once a
-  # payment has named it. With 0, all counts of payments are zero for rules.
+  # Number of subjects, such as payers and payees, that the node remembers. Each needs
+  # 1,600 bytes of memory after its first payment. With 0, rules see all payment counts as
+  # zero.
   #subjects: 32768
-  # Number of payments that the node remembers, so that a payment that is checked again
-  # within a day counts once. Each needs 8 bytes for every subject that rules count. A
-  # whole day of 100 payments a second, with three such subjects each, needs 26 million. 0
-  # means 32 for each of dynamics.subjects.
+  # Number of payments that the node remembers, so that a payment counts only once if it
+  # is checked again within a day. Each payment needs 8 bytes per counted subject. A whole
+  # day of 100 payments a second, with three counted subjects each, needs a value of 26
+  # million. 0 means 32 times dynamics.subjects.
   #payments: 0
-  # Number of customers' identifiers whose usual amounts the node remembers for half a
-  # year, beside dynamics.subjects. Each needs up to 44 bytes of memory once it has paid.
-  # With 0, there are as many as fit into an eighth of the memory that the node may use,
-  # together with dynamics.subjects and dynamics.payments.
+  # Number of customer identifiers whose usual amounts the node remembers for half a year,
+  # in addition to dynamics.subjects. Each needs up to 44 bytes of memory after its first
+  # payment. With 0, the node picks the number so that this setting, dynamics.subjects and
+  # dynamics.payments together use an eighth of its memory.
   #habits: 0
   # Saves subjects and payments in data, so that a restart loses at most the last minute
   # of them. A subject needs about 150 to 900 bytes on disk. With false, all counts start
@@ -196,17 +197,17 @@ redis:
   # identifier is listed. The address must then be a loopback address.
   #plain: false
 
-# Values in your institution's payments that are neither documented nor ISO codes. You can
-# leave out values that the active rules compare with.
+# Custom values that your institution uses in payments, in addition to the documented
+# values and ISO codes. You need not list values that appear in the active rules.
 words:
-  # Channels in your payments that are not documented. Upper and lower case are the same.
+  # Custom payment channels. Case is ignored.
   #channel: []
-  # Scenes in your payments that are not documented. Upper and lower case are the same.
+  # Custom payment scenes. Case is ignored.
   #scene: []
-  # Codes for units that are not in ISO 4217, such as points. They have three capital
-  # letters.
+  # Currency codes that are not in ISO 4217, such as for loyalty points. Each is three
+  # capital letters.
   #currency: []
-  # Codes for places that are not in ISO 3166. They have two capital letters.
+  # Country codes that are not in ISO 3166. Each is two capital letters.
   #country: []
 
 # The answers that the node stores for its own institution and for institutions in serves.
@@ -215,16 +216,15 @@ words:
 decisions:
   # How long an answer is kept, 1h to 87600h. A chargeback can come after four months.
   #keep: 4320h
-  # How long answers of allow are kept. Most answers are of this kind. 0 means as long as
-  # keep.
+  # How long allow answers are kept. Most answers are allow. 0 means as long as keep.
   #keep_allowed: 0s
-  # About how many bytes of disk the answers may take, at least 64 MiB. If they need more,
-  # the oldest are deleted early. Answers of allow never replace other answers. [Earlier
-  # answers](decisions.md#how-long-answers-are-kept) says how many bytes you need.
+  # Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded,
+  # the oldest answers are deleted early. allow answers never displace other answers. See
+  # [Earlier answers](decisions.md#how-long-answers-are-kept) for how many bytes you need.
   #bytes: 4294967296
-  # Maximum number of answers of allow that are stored in a second. All other answers are
-  # always stored. Each takes about 2 microseconds of a core. Answers that are left out
-  # are counted, and look-ups report their number.
+  # Maximum number of allow answers that are stored per second. All other answers are
+  # always stored. Storing an answer takes about 2 microseconds of CPU time. Skipped
+  # answers are counted, and look-ups report their number.
   #allowed: 5000
 
 # The response code (ISO 8583, data element 39) of an answer for each advice, two digits

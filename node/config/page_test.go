@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/docs"
 )
 
-// Keys that must be given, and values for them.
+// requiredSettings holds example values for the mandatory keys.
 var requiredSettings = map[string]string{
 	"name": "n1", "id": "00112233445566778899aabbccddeeff",
 	"network":    "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff",
@@ -27,25 +27,25 @@ var requiredSettings = map[string]string{
 	"tls.ca": "ca.pem", "tls.certificate": "tls.pem", "tls.key": "tls.key",
 }
 
-// Values for keys that are empty by default.
+// optionalSettings holds example values for keys that are empty by default.
 var optionalSettings = map[string]string{
 	"founding": "founding.bin", "serves": "[member-2, member-3]", "reporter": "ffeeddccbbaa99887766554433221100",
 	"fault_control": "fault.sock", "listen.redis": "127.0.0.1:7004", "listen.probe": "127.0.0.1:7005",
 }
 
-// setting is one key on the page.
+// setting is one configuration key with its documentation.
 type setting struct {
 	key, doc     string
 	defaultValue any
 }
 
-// section is a struct of the configuration.
+// section is a group of settings, declared as a nested struct of Config.
 type section struct {
 	key, doc string
 	settings []setting
 }
 
-// readSections reads the comments of Config and of the structs in it.
+// readSections collects all settings and their doc comments.
 func readSections(t *testing.T) []section {
 	t.Helper()
 	comments := readComments(t)
@@ -60,8 +60,8 @@ func readSections(t *testing.T) []section {
 		}
 		s := section{key: key, doc: comments[field.Type.Name()]}
 		for j := range field.Type.NumField() {
-			inner := field.Type.Field(j)
-			s.settings = append(s.settings, setting{key + "." + inner.Tag.Get("yaml"), comments[field.Type.Name()+"."+inner.Name], defaults.Field(i).Field(j).Interface()})
+			subField := field.Type.Field(j)
+			s.settings = append(s.settings, setting{key + "." + subField.Tag.Get("yaml"), comments[field.Type.Name()+"."+subField.Name], defaults.Field(i).Field(j).Interface()})
 		}
 		sections = append(sections, s)
 	}
@@ -75,7 +75,7 @@ func readSections(t *testing.T) []section {
 	return sections
 }
 
-// readComments returns the comments of types, by Type, and of their fields, by Type.Field.
+// readComments returns the package's doc comments, keyed by "Type" or "Type.Field".
 func readComments(t *testing.T) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob("*.go")
@@ -111,8 +111,8 @@ func joinLines(comment *ast.CommentGroup) string {
 	return strings.Join(strings.Fields(comment.Text()), " ")
 }
 
-// removeTypeName removes the name of a type from the beginning of its comment.
-func removeTypeName(doc string) string {
+// trimTypePrefix removes a leading "Type: " from a doc comment.
+func trimTypePrefix(doc string) string {
 	name, text, _ := strings.Cut(doc, " ")
 	if !strings.HasSuffix(name, ":") || text == "" {
 		return doc
@@ -130,13 +130,13 @@ func (s setting) value() string {
 	return fmt.Sprint(s.defaultValue)
 }
 
-// valueRange is the range of a setting. If isZeroAllowed is set, 0 is allowed too.
+// valueRange is the valid range of a setting.
 type valueRange struct {
 	min, max      string
 	isZeroAllowed bool
 }
 
-func ranges() map[string]valueRange {
+func settingRanges() map[string]valueRange {
 	c := Default()
 	allRanges := map[string]valueRange{
 		"journal.keep":        {shortDuration(minJournalKeep), shortDuration(maxJournalKeep), true},
@@ -144,7 +144,7 @@ func ranges() map[string]valueRange {
 		"dynamics.subjects":   {"0", strconv.Itoa(maxSubjects), false},
 		"dynamics.habits":     {"0", strconv.Itoa(maxHabits), false},
 		"disk.reserve":        {"0", "", false},
-		"limits.message":      {strconv.Itoa(minMessage), strconv.Itoa(math.MaxInt32), false},
+		"limits.message":      {strconv.Itoa(minMessageBytes), strconv.Itoa(math.MaxInt32), false},
 		"raft.trailing_bytes": {"", strconv.Itoa(maxTrailingBytes), false},
 	}
 	for _, d := range c.durations() {
@@ -156,17 +156,17 @@ func ranges() map[string]valueRange {
 	return allRanges
 }
 
-func (s valueRange) String() string {
+func (r valueRange) String() string {
 	text := ""
 	switch {
-	case s.min != "" && s.max != "":
-		text = "`" + s.min + "` to `" + s.max + "`"
-	case s.min != "":
-		text = "`" + s.min + "` or more"
-	case s.max != "":
-		text = "up to `" + s.max + "`"
+	case r.min != "" && r.max != "":
+		text = "`" + r.min + "` to `" + r.max + "`"
+	case r.min != "":
+		text = "`" + r.min + "` or more"
+	case r.max != "":
+		text = "up to `" + r.max + "`"
 	}
-	if s.isZeroAllowed {
+	if r.isZeroAllowed {
 		text = "`0`, or " + text
 	}
 	return text
@@ -190,12 +190,12 @@ The configuration of a node. ` + "`risknet node config --example`" + ` prints a 
 - An environment variable overrides the file. Its name is the key in capitals: ` + "`RISKNET_NODE_STALE_MAX_AGE=10s`" + `. A list has commas: ` + "`RISKNET_NODE_SERVES=member-2,member-3`" + `.
 - A node reads the file when it starts.
 `)
-	ranges := ranges()
+	rangeByKey := settingRanges()
 	for _, s := range sections {
 		if s.key == "" {
 			page.WriteString("\n## The node\n")
 		} else {
-			fmt.Fprintf(page, "\n## %s\n\n%s\n", s.key, removeTypeName(s.doc))
+			fmt.Fprintf(page, "\n## %s\n\n%s\n", s.key, trimTypePrefix(s.doc))
 		}
 		page.WriteString("\n| key | what it does | default | range | environment |\n|---|---|---|---|---|\n")
 		for _, item := range s.settings {
@@ -205,13 +205,13 @@ The configuration of a node. ` + "`risknet node config --example`" + ` prints a 
 			} else if example := optionalSettings[item.key]; example != "" {
 				defaultText = "none; for example `" + example + "`"
 			}
-			fmt.Fprintf(page, "| `%s` | %s | %s | %s | `%s` |\n", item.key, item.doc, defaultText, ranges[item.key], variableOf(item.key))
+			fmt.Fprintf(page, "| `%s` | %s | %s | %s | `%s` |\n", item.key, item.doc, defaultText, rangeByKey[item.key], envVarName(item.key))
 		}
 	}
 	docs.Check(t, "../../docs/config.md", page.String())
 }
 
-func variableOf(key string) string {
+func envVarName(key string) string {
 	return envPrefix + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
 }
 
@@ -222,7 +222,7 @@ func TestPageOfExampleIsCurrent(t *testing.T) {
 	for _, s := range readSections(t) {
 		indent := ""
 		if s.key != "" {
-			fmt.Fprintf(file, "\n%s%s:\n", wrapComment("", removeTypeName(s.doc)), s.key)
+			fmt.Fprintf(file, "\n%s%s:\n", wrapComment("", trimTypePrefix(s.doc)), s.key)
 			indent = "  "
 		}
 		for _, item := range s.settings {
@@ -244,7 +244,7 @@ func TestPageOfExampleIsCurrent(t *testing.T) {
 	docs.Check(t, "example.yaml", file.String())
 }
 
-// wrapComment returns a text as comment lines of at most 90 characters.
+// wrapComment wraps text into YAML comment lines of at most 90 characters.
 func wrapComment(indent, text string) string {
 	out, line := "", indent+"#"
 	for word := range strings.FieldsSeq(strings.ReplaceAll(text, "`", "")) {
@@ -262,7 +262,7 @@ func TestExampleIsValidConfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	if cfg.Stale != Default().Stale || cfg.Name != "n1" {
-		t.Errorf("the example is %+v", cfg)
+		t.Errorf("got unexpected config %+v", cfg)
 	}
 	// It must also load if all keys are uncommented.
 	uncommented := regexp.MustCompile(`(?m)^( *)#([a-z_]+: )`).ReplaceAllString(Example, "$1$2")
@@ -271,25 +271,25 @@ func TestExampleIsValidConfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	if allSettings.Limits != cfg.Limits || allSettings.Raft != cfg.Raft || allSettings.Listen.Redis == "" || len(allSettings.Serves) != 2 {
-		t.Errorf("with every key uncommented it is %+v", allSettings)
+		t.Errorf("with every key uncommented: got unexpected config %+v", allSettings)
 	}
 }
 
-// A node must accept the ends of each documented range, and refuse the values beyond them.
+// The bounds of each documented range must be accepted, and the values just beyond them rejected.
 func TestDocumentedRangesAreEnforced(t *testing.T) {
 	dependsOnOtherSettings := map[string]bool{"stale.ask_every": true, "stale.max_age": true, "raft.heartbeat": true, "raft.election": true, "raft.lease": true}
-	for key, s := range ranges() {
-		for _, end := range []struct {
+	for key, allowed := range settingRanges() {
+		for _, bound := range []struct {
 			text string
 			step int64
-		}{{s.min, -1}, {s.max, 1}} {
-			if end.text == "" || end.text == "0" && s.isZeroAllowed {
+		}{{allowed.min, -1}, {allowed.max, 1}} {
+			if bound.text == "" || bound.text == "0" && allowed.isZeroAllowed {
 				continue
 			}
-			if err := parseWith(key, end.text); err != nil && !dependsOnOtherSettings[key] {
-				t.Errorf("%s: %s is in the range, but was refused: %v", key, end.text, err)
+			if err := parseWith(key, bound.text); err != nil && !dependsOnOtherSettings[key] {
+				t.Errorf("%s: %s is in the range, but was refused: %v", key, bound.text, err)
 			}
-			if outside := nextValue(t, end.text, end.step); parseWith(key, outside) == nil {
+			if outside := addStep(t, bound.text, bound.step); parseWith(key, outside) == nil {
 				t.Errorf("%s: %s is outside of the range, but was accepted", key, outside)
 			}
 		}
@@ -297,12 +297,12 @@ func TestDocumentedRangesAreEnforced(t *testing.T) {
 }
 
 func parseWith(key, value string) error {
-	_, err := parse("/d/node.yaml", []byte(Example), []string{variableOf(key) + "=" + value})
+	_, err := parse("/d/node.yaml", []byte(Example), []string{envVarName(key) + "=" + value})
 	return err
 }
 
-// nextValue adds a step to a number or a duration.
-func nextValue(t *testing.T, text string, step int64) string {
+// addStep adds step to a number or duration given as text.
+func addStep(t *testing.T, text string, step int64) string {
 	t.Helper()
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return strconv.FormatInt(n+step, 10)

@@ -15,13 +15,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxSubjects is the highest value of dynamics.subjects. So many subjects need 3.3 GB of memory.
+// maxSubjects is the maximum of dynamics.subjects. It corresponds to 3.3 GB of memory.
 const maxSubjects = 1 << 21
 
-// maxPayments is the highest value of dynamics.payments. So many payments need 8 GiB of memory.
+// maxPayments is the maximum of dynamics.payments. It corresponds to 8 GiB of memory.
 const maxPayments = 1 << 30
 
-// maxHabits is the highest value of dynamics.habits. So many identifiers need 5.9 GB of memory.
+// maxHabits is the maximum of dynamics.habits. It corresponds to 5.9 GB of memory.
 const maxHabits = 1 << 27
 
 func (c *Config) resolvePaths(dir string) {
@@ -32,10 +32,10 @@ func (c *Config) resolvePaths(dir string) {
 	}
 }
 
-// validate returns an error for the first invalid setting, in the order of the file.
+// validate returns an error for the first invalid setting.
 func (c *Config) validate() error {
-	for _, part := range []func() error{c.validateIdentity, c.validateListen, c.validateDurations, c.validateStale, c.Raft.validate, c.Limits.validate, c.Words.validate, c.Decisions.validate, c.ResponseCodes.validate, c.validateOtherSettings} {
-		if err := part(); err != nil {
+	for _, validateSection := range []func() error{c.validateIdentity, c.validateListen, c.validateDurations, c.validateStale, c.Raft.validate, c.Limits.validate, c.Words.validate, c.Decisions.validate, c.ResponseCodes.validate, c.validateOtherSettings} {
+		if err := validateSection(); err != nil {
 			return fmt.Errorf("config: %w", err)
 		}
 	}
@@ -87,8 +87,7 @@ func (c *Config) validateListen() error {
 	return nil
 }
 
-// isLoopback reports whether an address can be reached only from this machine. It returns true for
-// an empty address.
+// isLoopback reports whether address is a loopback address or empty.
 func isLoopback(address string) (host string, ok bool) {
 	if address == "" {
 		return "", true
@@ -98,7 +97,6 @@ func isLoopback(address string) (host string, ok bool) {
 	return host, ip != nil && ip.IsLoopback()
 }
 
-// durationRange is the valid range of a duration.
 type durationRange struct {
 	key      string
 	value    time.Duration
@@ -112,20 +110,20 @@ func (c *Config) durations() []durationRange {
 		{"stale.ask_every", c.Stale.AskEvery, 10 * time.Millisecond, time.Hour},
 		{"stale.max_age", c.Stale.MaxAge, time.Second, 7 * day},
 		{"disk.verify_every", c.Disk.VerifyEvery, time.Second, year},
-		{"raft.heartbeat", c.Raft.Heartbeat, minRaftTime, time.Hour},
-		{"raft.election", c.Raft.Election, minRaftTime, time.Hour},
-		{"raft.lease", c.Raft.Lease, minRaftTime, time.Hour},
+		{"raft.heartbeat", c.Raft.Heartbeat, minRaftTimeout, time.Hour},
+		{"raft.election", c.Raft.Election, minRaftTimeout, time.Hour},
+		{"raft.lease", c.Raft.Lease, minRaftTimeout, time.Hour},
 		{"raft.commit_timeout", c.Raft.CommitTimeout, time.Millisecond, time.Hour},
-		{"raft.snapshot_interval", c.Raft.SnapshotInterval, minRaftTime, year},
+		{"raft.snapshot_interval", c.Raft.SnapshotInterval, minRaftTimeout, year},
 		{"limits.submit_wait", c.Limits.SubmitWait, 100 * time.Millisecond, day},
 		{"limits.size_wait", c.Limits.SizeWait, time.Millisecond, day},
 		{"limits.check_wait", c.Limits.CheckWait, time.Millisecond, day},
 	}
 }
 
-// validateDurations refuses durations with which a node does not work. For example, with a
-// submit_wait of 5 ns, a node would be ready and refuse every command. With a max_age of a year, it
-// would never notice that it has lost contact.
+// validateDurations rejects durations that would silently break the node. For example, a
+// submit_wait of 5 ns would fail every command, and a max_age of a year would hide a lost
+// connection.
 func (c *Config) validateDurations() error {
 	for _, d := range c.durations() {
 		switch {
@@ -157,16 +155,16 @@ func (c *Config) validateStale() error {
 	if advice, err := risk.ParseAdvice(c.Stale.Advice); err != nil || advice == risk.Allow {
 		return fmt.Errorf("stale.advice: %q; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
 	}
-	if shortest := 4 * c.Stale.AskEvery; c.Stale.MaxAge < shortest {
-		return fmt.Errorf("stale.max_age: %s is too short; give %s or more, four times stale.ask_every", shortDuration(c.Stale.MaxAge), shortDuration(shortest))
+	if minMaxAge := 4 * c.Stale.AskEvery; c.Stale.MaxAge < minMaxAge {
+		return fmt.Errorf("stale.max_age: %s is too short; give %s or more, four times stale.ask_every", shortDuration(c.Stale.MaxAge), shortDuration(minMaxAge))
 	}
 	return nil
 }
 
-// minRaftTime is the shortest time that the raft library accepts.
-const minRaftTime = 5 * time.Millisecond
+// minRaftTimeout is the shortest timeout that the raft library accepts.
+const minRaftTimeout = 5 * time.Millisecond
 
-// setDefaults replaces zeros by the defaults.
+// setDefaults replaces zero values with the defaults.
 func (r *Raft) setDefaults() {
 	d := Default().Raft
 	r.Heartbeat, r.Election, r.Lease = cmp.Or(r.Heartbeat, d.Heartbeat), cmp.Or(r.Election, d.Election), cmp.Or(r.Lease, d.Lease)
@@ -175,7 +173,7 @@ func (r *Raft) setDefaults() {
 	r.SnapshotThreshold = cmp.Or(r.SnapshotThreshold, d.SnapshotThreshold)
 }
 
-// validate makes sure that a leader steps down before its followers elect the next one.
+// validate ensures that a leader steps down before its followers can elect a successor.
 func (r *Raft) validate() error {
 	switch {
 	case r.Lease > r.Heartbeat:
@@ -188,11 +186,11 @@ func (r *Raft) validate() error {
 	return nil
 }
 
-// maxTrailingBytes is so small that four times as much does not overflow.
+// maxTrailingBytes is small enough to be multiplied by four without overflow.
 const maxTrailingBytes = 1 << 60
 
 const (
-	minJournalBytes = 1 << 20 // two thousand checks
+	minJournalBytes = 1 << 20 // about 2,000 checks
 	minJournalKeep  = time.Minute
 	maxJournalKeep  = 10 * year
 )
@@ -234,7 +232,6 @@ func (c *Config) makeDirectories() error {
 	return nil
 }
 
-// countRange is the valid range of a number.
 type countRange struct {
 	key             string
 	value, min, max int
@@ -245,8 +242,8 @@ func (l *Limits) counts() []countRange {
 		{"connections_each", l.ConnectionsEach, 1, math.MaxInt32}}
 }
 
-// minMessage is the size of the largest command in a request.
-const minMessage = risk.MaxEntryBytes + 1<<10
+// minMessageBytes is the size of a request that carries the largest possible command.
+const minMessageBytes = risk.MaxEntryBytes + 1<<10
 
 func (l *Limits) validate() error {
 	for _, limit := range l.counts() {
@@ -254,7 +251,7 @@ func (l *Limits) validate() error {
 			return fmt.Errorf("limits.%s: %d is not a number from %d to %d; leave it out for the default", limit.key, limit.value, limit.min, limit.max)
 		}
 	}
-	if l.Message < minMessage {
+	if l.Message < minMessageBytes {
 		return fmt.Errorf("limits.message: %d bytes do not hold the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
 	}
 	if l.Message > math.MaxInt32 {

@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Settings that nodes use today must stay valid.
+// Configurations that are in use today must stay valid.
 func TestValidConfigsAreAccepted(t *testing.T) {
-	for text, want := range map[string]func(*Config){
+	for text, applyWant := range map[string]func(*Config){
 		"limits:\n  # submit_wait: 5s\n":             func(*Config) {},
 		"journal: {keep: 0}":                         func(c *Config) { c.Journal.Keep = 0 },
 		"journal: {keep: 8640h, bytes: 2e9}":         func(c *Config) { c.Journal = Journal{360 * 24 * time.Hour, 2_000_000_000} },
@@ -41,50 +41,50 @@ func TestValidConfigsAreAccepted(t *testing.T) {
 		"response_codes: {step_up: 1A, allow: 00}":   func(c *Config) { c.ResponseCodes.StepUp = "1A" },
 	} {
 		got, err := parse("/d/node.yaml", []byte(validConfig+text), nil)
-		wanted, _ := parse("/d/node.yaml", []byte(validConfig), nil)
-		want(&wanted)
-		if err != nil || !reflect.DeepEqual(got, wanted) {
-			t.Errorf("%s\ngot  %+v, %v\nwant %+v", text, got, err, wanted)
+		want, _ := parse("/d/node.yaml", []byte(validConfig), nil)
+		applyWant(&want)
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s\ngot  %+v, %v\nwant %+v", text, got, err, want)
 		}
 	}
 }
 
 func TestInvalidConfigsAreRefused(t *testing.T) {
-	for name, c := range map[string]struct{ extraText, env, want string }{
-		"a wait without a unit":                       {extraText: "limits: {submit_wait: 5}", want: "limits.submit_wait: 5 has no unit; write 5s"},
-		"a wait of 5 ns":                              {extraText: "limits: {submit_wait: 5ns}", want: "limits.submit_wait: 5ns is too short; give 100ms or more"},
-		"a wait without a unit in a variable":         {env: "LIMITS_SUBMIT_WAIT=5", want: "RISKNET_NODE_LIMITS_SUBMIT_WAIT: limits.submit_wait: 5 has no unit; write 5s"},
-		"a wait that is too short in a variable":      {env: "LIMITS_SUBMIT_WAIT=5us", want: "limits.submit_wait: 5µs is too short"},
-		"a max_age of eleven years":                   {extraText: "stale: {max_age: 100000h}", want: "stale.max_age: 100000h is too long; give 168h or less"},
-		"a long ask_every":                            {extraText: "stale: {ask_every: 10s}", want: "stale.max_age: 30s is too short; give 40s or more"},
-		"a journal that keeps checks for 5 ms":        {extraText: "journal: {keep: 5ms}", want: "journal.keep: 5ms; give 0 for no journal, or 1m to 87600h"},
-		"a journal of two bytes":                      {extraText: "journal: {bytes: 2}", want: "journal.bytes: 2 is too little"},
-		"an import setting that is not a boolean":     {extraText: "imports: {stop: maybe}", want: "imports.stop"},
-		"decisions kept for a minute":                 {extraText: "decisions: {keep: 1m}", want: "decisions.keep: 1m; give 0 to keep none, or 1h to 87600h"},
-		"too many allowed answers a second":           {extraText: "decisions: {allowed: 1e9}", want: "decisions.allowed: 1000000000; give 0 to 1000000"},
-		"keep_allowed longer than keep":               {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", want: "decisions.keep_allowed: 3h; give 1h to 2h, which is decisions.keep"},
-		"keep_allowed without keep":                   {extraText: "decisions: {keep: 0, keep_allowed: 3h}", want: "decisions.keep_allowed: 3h, and decisions.keep is 0, so that no answer is kept; take keep_allowed out"},
-		"a megabyte for decisions":                    {extraText: "decisions: {bytes: 1000000}", want: "decisions.bytes: 1000000 is too little"},
-		"a code of three digits":                      {extraText: "response_codes: {limit: 061}", want: "response_codes.limit: \"061\" is not a code of ISO 8583"},
-		"no code":                                     {extraText: "response_codes: {limit: ''}", want: "response_codes.limit: \"\" is not a code of ISO 8583"},
-		"a code for deny that approves":               {extraText: "response_codes: {deny: 00}", want: "response_codes.deny: \"00\" is the code for allowed payments too"},
-		"too many habits":                             {extraText: "dynamics: {habits: 1e12}", want: "dynamics.habits: 1000000000000; give 0 to 134217728"},
-		"too many payments":                           {extraText: "dynamics: {payments: 1e12}", want: "dynamics.payments: 1000000000000; give 0 to 1073741824"},
-		"a heartbeat without a unit":                  {extraText: "raft: {heartbeat: 300}", want: "raft.heartbeat: 300 has no unit"},
-		"a lease longer than the heartbeat":           {extraText: "raft: {lease: 2s}", want: "raft.lease: 2s is longer than raft.heartbeat, 600ms"},
-		"an election shorter than the heartbeat":      {extraText: "raft: {heartbeat: 2s}", want: "raft.election: 600ms is shorter than raft.heartbeat, 2s"},
-		"trailing_bytes that overflow":                {extraText: "raft: {trailing_bytes: 9223372036854775808}", want: "raft.trailing_bytes: "},
-		"2.5 streams":                                 {extraText: "limits: {streams: 2.5}", want: "limits.streams: 2.5 is not a whole number"},
-		"too many streams":                            {extraText: "limits: {streams: 4294967297}", want: "limits.streams: "},
-		"a message beyond gRPC":                       {extraText: "limits: {message: 4294967296}", want: "limits.message: "},
-		"an address that is a boolean":                {extraText: "listen: {redis: true}", want: "listen.redis: true means yes or no here"},
-		"a probe address that is no loopback address": {env: "LISTEN_PROBE=0.0.0.0:7005", want: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; name one such as 127.0.0.1`},
-		"a probe address without a host":              {env: "LISTEN_PROBE=:7005", want: `listen.probe: "" is not a loopback address`},
-		"a probe address without a port":              {env: "LISTEN_PROBE=127.0.0.1", want: `listen.probe: "127.0.0.1" is not host:port`},
-		"a list instead of text":                      {extraText: "founding: [a, b]", want: "founding: is a list"},
-		"a key with a dot":                            {extraText: "limits.submit_wait: 5s", want: "limits.submit_wait: a name with a dot is not a key"},
-		"a repeated key":                              {extraText: "name: n2", want: "name: is set twice"},
-		"a second document":                           {extraText: "---\nname: n2", want: "a second document begins"},
+	for name, c := range map[string]struct{ extraText, env, wantErr string }{
+		"a wait without a unit":                       {extraText: "limits: {submit_wait: 5}", wantErr: "limits.submit_wait: 5 has no unit; write 5s"},
+		"a wait of 5 ns":                              {extraText: "limits: {submit_wait: 5ns}", wantErr: "limits.submit_wait: 5ns is too short; give 100ms or more"},
+		"a wait without a unit in a variable":         {env: "LIMITS_SUBMIT_WAIT=5", wantErr: "RISKNET_NODE_LIMITS_SUBMIT_WAIT: limits.submit_wait: 5 has no unit; write 5s"},
+		"a wait that is too short in a variable":      {env: "LIMITS_SUBMIT_WAIT=5us", wantErr: "limits.submit_wait: 5µs is too short"},
+		"a max_age of eleven years":                   {extraText: "stale: {max_age: 100000h}", wantErr: "stale.max_age: 100000h is too long; give 168h or less"},
+		"a long ask_every":                            {extraText: "stale: {ask_every: 10s}", wantErr: "stale.max_age: 30s is too short; give 40s or more"},
+		"a journal that keeps checks for 5 ms":        {extraText: "journal: {keep: 5ms}", wantErr: "journal.keep: 5ms; give 0 for no journal, or 1m to 87600h"},
+		"a journal of two bytes":                      {extraText: "journal: {bytes: 2}", wantErr: "journal.bytes: 2 is too little"},
+		"an import setting that is not a boolean":     {extraText: "imports: {stop: maybe}", wantErr: "imports.stop"},
+		"decisions kept for a minute":                 {extraText: "decisions: {keep: 1m}", wantErr: "decisions.keep: 1m; give 0 to keep none, or 1h to 87600h"},
+		"too many allowed answers a second":           {extraText: "decisions: {allowed: 1e9}", wantErr: "decisions.allowed: 1000000000; give 0 to 1000000"},
+		"keep_allowed longer than keep":               {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h; give 1h to 2h, which is decisions.keep"},
+		"keep_allowed without keep":                   {extraText: "decisions: {keep: 0, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h, and decisions.keep is 0, so that no answer is kept; take keep_allowed out"},
+		"a megabyte for decisions":                    {extraText: "decisions: {bytes: 1000000}", wantErr: "decisions.bytes: 1000000 is too little"},
+		"a code of three digits":                      {extraText: "response_codes: {limit: 061}", wantErr: "response_codes.limit: \"061\" is not a code of ISO 8583"},
+		"no code":                                     {extraText: "response_codes: {limit: ''}", wantErr: "response_codes.limit: \"\" is not a code of ISO 8583"},
+		"a code for deny that approves":               {extraText: "response_codes: {deny: 00}", wantErr: "response_codes.deny: \"00\" is the code for allowed payments too"},
+		"too many habits":                             {extraText: "dynamics: {habits: 1e12}", wantErr: "dynamics.habits: 1000000000000; give 0 to 134217728"},
+		"too many payments":                           {extraText: "dynamics: {payments: 1e12}", wantErr: "dynamics.payments: 1000000000000; give 0 to 1073741824"},
+		"a heartbeat without a unit":                  {extraText: "raft: {heartbeat: 300}", wantErr: "raft.heartbeat: 300 has no unit"},
+		"a lease longer than the heartbeat":           {extraText: "raft: {lease: 2s}", wantErr: "raft.lease: 2s is longer than raft.heartbeat, 600ms"},
+		"an election shorter than the heartbeat":      {extraText: "raft: {heartbeat: 2s}", wantErr: "raft.election: 600ms is shorter than raft.heartbeat, 2s"},
+		"trailing_bytes that overflow":                {extraText: "raft: {trailing_bytes: 9223372036854775808}", wantErr: "raft.trailing_bytes: "},
+		"2.5 streams":                                 {extraText: "limits: {streams: 2.5}", wantErr: "limits.streams: 2.5 is not a whole number"},
+		"too many streams":                            {extraText: "limits: {streams: 4294967297}", wantErr: "limits.streams: "},
+		"a message beyond gRPC":                       {extraText: "limits: {message: 4294967296}", wantErr: "limits.message: "},
+		"an address that is a boolean":                {extraText: "listen: {redis: true}", wantErr: "listen.redis: true means yes or no here"},
+		"a probe address that is no loopback address": {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; name one such as 127.0.0.1`},
+		"a probe address without a host":              {env: "LISTEN_PROBE=:7005", wantErr: `listen.probe: "" is not a loopback address`},
+		"a probe address without a port":              {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
+		"a list instead of text":                      {extraText: "founding: [a, b]", wantErr: "founding: is a list"},
+		"a key with a dot":                            {extraText: "limits.submit_wait: 5s", wantErr: "limits.submit_wait: a name with a dot is not a key"},
+		"a repeated key":                              {extraText: "name: n2", wantErr: "name: is set twice"},
+		"a second document":                           {extraText: "---\nname: n2", wantErr: "a second document begins"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := validConfig + c.extraText
@@ -92,8 +92,8 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 				text = strings.Replace(validConfig, `http: "127.0.0.1:3"`, `http: "127.0.0.1:3", redis: true`, 1)
 			}
 			_, err := parse("/d/node.yaml", []byte(text), []string{"RISKNET_PROFILE=x", envPrefix + c.env}[:1+min(1, len(c.env))])
-			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("got  %v\nwant %s", err, c.want)
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) || strings.Contains(err.Error(), "\n") {
+				t.Errorf("got  %v\nwant %s", err, c.wantErr)
 			}
 		})
 	}
@@ -103,7 +103,7 @@ func TestListInTheEnvironmentHasCommas(t *testing.T) {
 	t.Setenv("RISKNET_NODE_SERVES", "member-2,member-3")
 	cfg, err := Load(writeConfig(t, validConfig+"serves: [member-4]\n"))
 	if err != nil || !reflect.DeepEqual(cfg.Serves, []string{"member-2", "member-3"}) {
-		t.Errorf("serves %q, %v", cfg.Serves, err)
+		t.Errorf("got serves %q, %v; want member-2 and member-3", cfg.Serves, err)
 	}
 }
 
@@ -115,18 +115,18 @@ func TestHugeConfigIsRefusedQuickly(t *testing.T) {
 		t.Errorf("10,000 keys: %v", err)
 	}
 	if err := os.Truncate(path, 1<<40); err != nil {
-		t.Skip(err) // no sparse files here
+		t.Skip(err) // the file system lacks sparse files
 	}
 	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "at most 262144 are read") {
 		t.Errorf("a terabyte: %v", err)
 	}
 	if elapsed := time.Since(start); elapsed > 10*time.Second {
-		t.Errorf("it took %v", elapsed)
+		t.Errorf("took %v, want at most 10s", elapsed)
 	}
 }
 
-// The raft library also validates its times, but its errors do not name the settings. So the
-// configuration must refuse such times first.
+// The raft library validates its timeouts too, but its errors do not mention our keys. So validate
+// must reject everything that raft would reject.
 func TestRaftAcceptsEachValidConfig(t *testing.T) {
 	durations := rapid.SampledFrom([]time.Duration{0, time.Millisecond, 5 * time.Millisecond, 300 * time.Millisecond, 600 * time.Millisecond, time.Second})
 	accepted := 0
@@ -142,15 +142,15 @@ func TestRaftAcceptsEachValidConfig(t *testing.T) {
 		}
 		cfg.Raft = r
 		cfg.Raft.setDefaults()
-		config := raft.DefaultConfig()
-		config.LocalID = "n1"
-		config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease
-		config.CommitTimeout, config.SnapshotInterval = cfg.Raft.CommitTimeout, cfg.Raft.SnapshotInterval
+		raftConfig := raft.DefaultConfig()
+		raftConfig.LocalID = "n1"
+		raftConfig.HeartbeatTimeout, raftConfig.ElectionTimeout, raftConfig.LeaderLeaseTimeout = cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease
+		raftConfig.CommitTimeout, raftConfig.SnapshotInterval = cfg.Raft.CommitTimeout, cfg.Raft.SnapshotInterval
 		if err := cfg.validate(); err != nil {
 			return
 		}
 		accepted++
-		if err := raft.ValidateConfig(config); err != nil {
+		if err := raft.ValidateConfig(raftConfig); err != nil {
 			t.Fatalf("%+v: %v", cfg.Raft, err)
 		}
 	})
@@ -159,15 +159,14 @@ func TestRaftAcceptsEachValidConfig(t *testing.T) {
 	}
 }
 
-// A configuration that Config.YAML writes must be read back without a change. Joining nodes and test
-// networks rely on this.
+// Config.YAML must round-trip. Joining nodes and test networks rely on this.
 func FuzzConfig(f *testing.F) {
 	f.Add(validConfig, "")
 	f.Add(validConfig+"limits: {submit_wait: 5s}\nserves: [a, 5]\n", "STALE_MAX_AGE=7s")
 	f.Add(validConfig+"data: \" a\"\nlog: {level: info+2}\n", "SERVES=[a, b]")
 	f.Fuzz(func(t *testing.T, text, variable string) {
 		if name, _, _ := strings.Cut(variable, "="); strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			return // no shell can set such a variable
+			return // not a valid variable name
 		}
 		path := filepath.Join("/d", "node.yaml")
 		cfg, err := parse(path, []byte(text), []string{envPrefix + variable}[:min(1, len(variable))])
@@ -177,12 +176,12 @@ func FuzzConfig(f *testing.F) {
 			}
 			return
 		}
-		printed, err := cfg.YAML()
+		encoded, err := cfg.YAML()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if reread, err := parse(path, printed, nil); err != nil || !reflect.DeepEqual(reread, cfg) {
-			t.Fatalf("%s\nis read back as\n%+v, %v\nwant\n%+v", printed, reread, err, cfg)
+		if reread, err := parse(path, encoded, nil); err != nil || !reflect.DeepEqual(reread, cfg) {
+			t.Fatalf("%s\nis read back as\n%+v, %v\nwant\n%+v", encoded, reread, err, cfg)
 		}
 	})
 }

@@ -8,21 +8,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words: values in your institution's payments that are neither documented nor ISO codes. You can
-// leave out values that the active rules compare with.
+// Words: custom values that your institution uses in payments, in addition to the documented values
+// and ISO codes. You need not list values that appear in the active rules.
 type Words struct {
-	// Channels in your payments that are not documented. Upper and lower case are the same.
+	// Custom payment channels. Case is ignored.
 	Channel []string `yaml:"channel"`
-	// Scenes in your payments that are not documented. Upper and lower case are the same.
+	// Custom payment scenes. Case is ignored.
 	Scene []string `yaml:"scene"`
-	// Codes for units that are not in ISO 4217, such as points. They have three capital letters.
+	// Currency codes that are not in ISO 4217, such as for loyalty points. Each is three capital
+	// letters.
 	Currency []string `yaml:"currency"`
-	// Codes for places that are not in ISO 3166. They have two capital letters.
+	// Country codes that are not in ISO 3166. Each is two capital letters.
 	Country []string `yaml:"country"`
 }
 
 func (c *Words) validate() error {
-	for _, list := range []struct {
+	for _, setting := range []struct {
 		key         string
 		words       []string
 		isValid     func(string) bool
@@ -31,9 +32,9 @@ func (c *Words) validate() error {
 		{"channel", c.Channel, isWord, "a word"}, {"scene", c.Scene, isWord, "a word"},
 		{"currency", c.Currency, risk.IsCurrency, "three capital letters"}, {"country", c.Country, risk.IsCountry, "two capital letters"},
 	} {
-		for _, word := range list.words {
-			if !list.isValid(word) {
-				return fmt.Errorf("words.%s: %q is not %s; write each as your payments have it", list.key, word, list.description)
+		for _, word := range setting.words {
+			if !setting.isValid(word) {
+				return fmt.Errorf("words.%s: %q is not %s; write each as your payments have it", setting.key, word, setting.description)
 			}
 		}
 	}
@@ -48,5 +49,5 @@ func (c *Words) Known(field, word string) bool {
 	if field == "payment.scene" {
 		words = c.Scene
 	}
-	return slices.ContainsFunc(words, func(o string) bool { return risk.SameWord(o, word) })
+	return slices.ContainsFunc(words, func(configured string) bool { return risk.SameWord(configured, word) })
 }
