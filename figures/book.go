@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// Figure is the number and the total amount of payments that have the same rail, channel, scene,
-// country, currency and wallet ([Words]).
+// Figure is the count and total amount of the payments that share the same [Words], such as channel
+// and currency.
 type Figure struct {
 	Words
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
 
-// Day has the figures of one institution for one day. The institution closes a day when it sends
-// these figures to the hub. A correction is a new version of the day.
+// Day holds one institution's figures for one day. An institution "closes" a day by sending its
+// figures to the hub, the network's clearing house. A correction is sent as a new version.
 type Day struct {
 	Date        string   `json:"date"` // such as 2026-12-03, in the institution's time zone
 	Version     int      `json:"version"`
@@ -32,13 +32,12 @@ type Day struct {
 	Figures     []Figure `json:"figures"`
 }
 
-// Commits returns the text whose hash an institution publishes in the ledger when it closes the
-// day. Without the random salt in the text, others could find the figures by hashing guesses.
+// Commits returns the text that the institution hashes and publishes in the ledger when it closes
+// the day. The random salt keeps others from recovering the figures by hashing guesses.
 //
-// The text has two formats, and neither can change. A day without names of wallets has the first
-// one, so it has the same hash in all releases. The second format begins with a line of its own, and
-// has the wallet in each figure. Programs of older protocols do not know it, and would report that
-// the day does not match its hash.
+// There are two formats, and neither may ever change. A day without wallet names uses the first, so
+// its hash is the same in all releases. The second adds a header line and a wallet field. Older
+// releases do not know the second format, and would report a hash mismatch.
 func (d *Day) Commits() (text []byte) {
 	hasWallets := d.HasWallets()
 	if hasWallets {
@@ -47,9 +46,9 @@ func (d *Day) Commits() (text []byte) {
 	return appendFigures(fmt.Appendf(text, "%s\n%d\n%x\n", d.Date, d.Version, d.Salt), d.Figures, hasWallets)
 }
 
-func appendFigures(text []byte, list []Figure, withWallets bool) []byte {
-	for i := range list {
-		f := &list[i]
+func appendFigures(text []byte, figures []Figure, withWallets bool) []byte {
+	for i := range figures {
+		f := &figures[i]
 		text = fmt.Appendf(text, "%q %q %q %q %q ", f.Rail, f.Channel, f.Scene, f.Country, f.Currency)
 		if withWallets { // in hex, because %q depends on the version of Unicode
 			text = fmt.Appendf(text, "[%x] ", f.Wallet)
@@ -60,15 +59,15 @@ func appendFigures(text []byte, list []Figure, withWallets bool) []byte {
 }
 
 const (
-	// maxSum is the largest total of a day, in minor units. With this limit, the total of a year
-	// fits into 64 bits.
+	// maxSum is the largest total of a day, in minor units. It keeps the total of a year within 64
+	// bits.
 	maxSum = 10_000_000_000_000_000
 	// maxFigures is the largest number of figures in a day.
 	maxFigures = 5_000
 )
 
-// Valid validates the figures of a day that another institution has closed. It replaces rails and
-// channels that this version does not know with "other".
+// Valid validates a day received from another institution. It also replaces unknown rails and
+// channels with "other".
 func (d *Day) Valid() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
 		return fmt.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
@@ -76,15 +75,15 @@ func (d *Day) Valid() error {
 	return validateFigures(d.Figures, maxSum)
 }
 
-// validateFigures validates figures whose counts and amounts may be as large as limit, and replaces
-// their unknown words.
-func validateFigures(list []Figure, limit int64) error {
-	if len(list) > maxFigures {
-		return fmt.Errorf("figures: there are %d; at most %d are possible", len(list), maxFigures)
+// validateFigures checks that all counts and amounts are within limit, and replaces unknown rails
+// and channels.
+func validateFigures(figures []Figure, limit int64) error {
+	if len(figures) > maxFigures {
+		return fmt.Errorf("figures: there are %d; at most %d are possible", len(figures), maxFigures)
 	}
-	for i := range list {
-		f := &list[i]
-		if err := f.valid(); err != nil {
+	for i := range figures {
+		f := &figures[i]
+		if err := f.validate(); err != nil {
 			return err
 		}
 		if f.Count <= 0 || f.Amount < 0 || f.Count > limit || f.Amount > limit {
@@ -117,20 +116,20 @@ func (d *Day) Amounts() []Sum {
 	sums := []Sum{}
 	for i := range d.Figures {
 		f := &d.Figures[i]
-		at, exists := slices.BinarySearchFunc(sums, f.Currency, func(s Sum, currency string) int { return cmp.Compare(s.Currency, currency) })
+		index, exists := slices.BinarySearchFunc(sums, f.Currency, func(s Sum, currency string) int { return cmp.Compare(s.Currency, currency) })
 		if !exists {
-			sums = slices.Insert(sums, at, Sum{Currency: f.Currency})
+			sums = slices.Insert(sums, index, Sum{Currency: f.Currency})
 		}
-		sums[at].Amount = addCapped(sums[at].Amount, f.Amount)
+		sums[index].Amount = addCapped(sums[index].Amount, f.Amount)
 	}
 	return sums
 }
 
 // Equal reports whether two versions have the same figures.
-func (d *Day) Equal(o *Day) bool { return slices.Equal(d.Figures, o.Figures) }
+func (d *Day) Equal(other *Day) bool { return slices.Equal(d.Figures, other.Figures) }
 
-// addCapped adds two numbers that are not negative. If the result is too large, it returns the
-// largest number. So false figures of one institution cannot make a total small or negative.
+// addCapped adds two non-negative numbers, saturating at math.MaxInt64. This keeps one
+// institution's bogus figures from overflowing a total.
 func addCapped(a, b int64) int64 {
 	if a > math.MaxInt64-b {
 		return math.MaxInt64
@@ -138,45 +137,45 @@ func addCapped(a, b int64) int64 {
 	return a + b
 }
 
-// Book adds up payments by the day on which they were made. Payments with the same transaction id
-// and parties (payee and payer) count only once.
+// Book sums payments by day. Payments with the same transaction ID, payee and payer count only
+// once.
 type Book struct {
-	Twice    int // payments that were added again, and not counted
+	Twice    int // number of duplicates ignored
 	days     map[string]map[Words]*Figure
 	payments map[[16]byte]countedPayment
 }
 
-// countedPayment has the details of a payment that was counted.
+// countedPayment is kept for detecting duplicates.
 type countedPayment struct {
-	figure  *Figure // the figure in which the payment is counted
+	figure  *Figure
 	amount  int64
 	parties Parties
 }
 
-// Add is [Book.AddWithParties] for a payment whose payee and payer are not known.
-func (b *Book) Add(transactionID string, at time.Time, w Words, amount int64) error {
-	return b.AddWithParties(Parties{}, transactionID, at, w, amount)
+// Add is like [Book.AddWithParties], for a payment whose payee and payer are unknown.
+func (b *Book) Add(transactionID string, paidAt time.Time, words Words, amount int64) error {
+	return b.AddWithParties(Parties{}, transactionID, paidAt, words, amount)
 }
 
-// AddWithParties counts a payment, unless it was counted before. A payment is new if it has no
-// transaction id, or if all earlier payments with its id have other parties.
-func (b *Book) AddWithParties(parties Parties, transactionID string, at time.Time, w Words, amount int64) error {
+// AddWithParties counts a payment unless it is a duplicate. A payment without a transaction ID is
+// never a duplicate.
+func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, words Words, amount int64) error {
 	if amount < 0 {
 		return errors.New("amount: is negative; leave out refunds")
 	}
 	if b.days == nil {
 		b.days, b.payments = map[string]map[Words]*Figure{}, map[[16]byte]countedPayment{}
 	}
-	date := at.Format(time.DateOnly)
-	id, earlier, isCounted := b.findPayment(transactionID, parties)
-	isCounted = isCounted && transactionID != ""
-	if isCounted && earlier.amount == amount {
-		w = b.completeWallet(&earlier, date, w)
+	date := paidAt.Format(time.DateOnly)
+	id, earlier, isDuplicate := b.findPayment(transactionID, parties)
+	isDuplicate = isDuplicate && transactionID != ""
+	if isDuplicate && earlier.amount == amount {
+		words = b.mergeWallet(&earlier, date, words)
 	}
-	figure := b.days[date][w]
-	if isCounted {
+	figure := b.days[date][words]
+	if isDuplicate {
 		if earlier.figure != figure || earlier.amount != amount {
-			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, w, amount))
+			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, words, amount))
 		}
 		b.Twice++
 		earlier.parties = Parties{cmp.Or(earlier.parties.Payee, parties.Payee), cmp.Or(earlier.parties.Payer, parties.Payer)}
@@ -187,7 +186,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, at time.Tim
 		return errors.New("amount: the sum of the day is too large; see whether the amounts are in the right unit")
 	}
 	if figure == nil {
-		figure = b.newFigure(date, w)
+		figure = b.newFigure(date, words)
 	}
 	figure.Count, figure.Amount = figure.Count+1, figure.Amount+amount
 	if transactionID != "" {
@@ -196,58 +195,59 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, at time.Tim
 	return nil
 }
 
-// completeWallet handles a payment that is in two rows, if only one of them names the wallet. The
-// payment then counts under this wallet. completeWallet returns the words of the second row.
-func (b *Book) completeWallet(earlier *countedPayment, date string, w Words) Words {
-	unnamed := w
-	unnamed.Wallet = ""
+// mergeWallet reconciles two rows for the same payment when only one of them specifies a wallet.
+// The payment is then counted under that wallet. mergeWallet returns the updated words of the new
+// row.
+func (b *Book) mergeWallet(earlier *countedPayment, date string, words Words) Words {
+	withoutWallet := words
+	withoutWallet.Wallet = ""
 	switch {
-	case w.Wallet == "":
-		w.Wallet = earlier.figure.Wallet
-	case earlier.figure == b.days[date][unnamed]:
+	case words.Wallet == "":
+		words.Wallet = earlier.figure.Wallet
+	case earlier.figure == b.days[date][withoutWallet]:
 		if earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count-1, earlier.figure.Amount-earlier.amount; earlier.figure.Count == 0 {
-			delete(b.days[date], unnamed)
+			delete(b.days[date], withoutWallet)
 		}
-		if earlier.figure = b.days[date][w]; earlier.figure == nil {
-			earlier.figure = b.newFigure(date, w)
+		if earlier.figure = b.days[date][words]; earlier.figure == nil {
+			earlier.figure = b.newFigure(date, words)
 		}
 		earlier.figure.Count, earlier.figure.Amount = earlier.figure.Count+1, addCapped(earlier.figure.Amount, earlier.amount)
 	}
-	return w
+	return words
 }
 
-// describeDifferences names the details in which a payment differs from an earlier one with the
-// same transaction id.
-func (b *Book) describeDifferences(earlier countedPayment, date string, w Words, amount int64) string {
-	words, differences := earlier.figure.Words, []string{}
-	if earlier.amount != amount && words.Currency == w.Currency {
-		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, words.Currency), Money(amount, w.Currency)))
+// describeDifferences lists the fields in which a payment differs from an earlier payment with the
+// same transaction ID.
+func (b *Book) describeDifferences(earlier countedPayment, date string, words Words, amount int64) string {
+	earlierWords, differences := earlier.figure.Words, []string{}
+	if earlier.amount != amount && earlierWords.Currency == words.Currency {
+		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, earlierWords.Currency), Money(amount, words.Currency)))
 	}
-	if b.days[date][words] != earlier.figure {
+	if b.days[date][earlierWords] != earlier.figure {
 		differences = append(differences, "day")
 	}
-	for _, word := range []struct{ name, before, now string }{{"currency", words.Currency, w.Currency}, {"rail", words.Rail, w.Rail}, {"channel", words.Channel, w.Channel},
-		{"scene", words.Scene, w.Scene}, {"country", words.Country, w.Country}, {"wallet", words.Wallet, w.Wallet}} {
-		if word.before != word.now {
-			differences = append(differences, fmt.Sprintf("%s (%s, and here %s)", word.name, cmp.Or(word.before, "none"), cmp.Or(word.now, "none")))
+	for _, field := range []struct{ name, old, current string }{{"currency", earlierWords.Currency, words.Currency}, {"rail", earlierWords.Rail, words.Rail}, {"channel", earlierWords.Channel, words.Channel},
+		{"scene", earlierWords.Scene, words.Scene}, {"country", earlierWords.Country, words.Country}, {"wallet", earlierWords.Wallet, words.Wallet}} {
+		if field.old != field.current {
+			differences = append(differences, fmt.Sprintf("%s (%s, and here %s)", field.name, cmp.Or(field.old, "none"), cmp.Or(field.current, "none")))
 		}
 	}
 	return strings.Join(differences, ", ")
 }
 
-// shortHash returns a short hash of a transaction id, to save memory. A book can have millions of
-// payments.
+// shortHash returns a 16-byte hash of a transaction ID. A book can hold millions of IDs, so this
+// saves memory.
 func shortHash(transactionID string) [16]byte {
 	hash := sha256.Sum256([]byte(transactionID))
 	return [16]byte(hash[:])
 }
 
-func (b *Book) newFigure(date string, w Words) *Figure {
+func (b *Book) newFigure(date string, words Words) *Figure {
 	if b.days[date] == nil {
 		b.days[date] = map[Words]*Figure{}
 	}
-	figure := &Figure{Words: w}
-	b.days[date][w] = figure
+	figure := &Figure{Words: words}
+	b.days[date][words] = figure
 	return figure
 }
 
@@ -264,7 +264,7 @@ func (b *Book) Days() (days []Day) {
 	return days
 }
 
-func (w *Words) compare(o *Words) int {
-	return cmp.Or(cmp.Compare(w.Rail, o.Rail), cmp.Compare(w.Channel, o.Channel), cmp.Compare(w.Scene, o.Scene), cmp.Compare(w.Country, o.Country),
-		cmp.Compare(w.Currency, o.Currency), cmp.Compare(w.Wallet, o.Wallet))
+func (w *Words) compare(other *Words) int {
+	return cmp.Or(cmp.Compare(w.Rail, other.Rail), cmp.Compare(w.Channel, other.Channel), cmp.Compare(w.Scene, other.Scene), cmp.Compare(w.Country, other.Country),
+		cmp.Compare(w.Currency, other.Currency), cmp.Compare(w.Wallet, other.Wallet))
 }

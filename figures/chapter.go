@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
-// The first chapter of a report has each rail by channel, and then the foreign wallets by name. It
-// has them as tables, as sentences and as charts.
+// The first chapter of a monthly report breaks payments down by rail and channel, and then by
+// foreign wallet. A rail is the clearing network that carries a payment. A channel is the way the
+// payer pays, such as an app or a QR code. This file renders the chapter as tables, charts and
+// prose.
 
-// chapterChannels are the channels of the first chapter, in their order.
+// chapterChannels lists the channels in display order.
 var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherWord, ""}
 
-// chapterChannelNames has the names that reportSceneNames lacks, or has with another meaning.
-var chapterChannelNames = map[string]name{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
+// chapterChannelNames adds to and overrides reportSceneNames.
+var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
 
-// chapterChannel returns the channel in the first chapter. Static and dynamic codes count together.
+// chapterChannel returns the channel under which a payment is shown. Static and dynamic QR codes
+// are combined.
 func (w *Words) chapterChannel() string {
 	switch w.Channel {
 	case "qr_static", "qr_dynamic":
@@ -27,13 +30,13 @@ func (w *Words) chapterChannel() string {
 }
 
 func (l Language) channelName(channel string) string {
-	if n, isKnown := chapterChannelNames[channel]; isKnown {
+	if n, ok := chapterChannelNames[channel]; ok {
 		return l.choose(n)
 	}
-	return l.wordName(reportSceneNames, channel)
+	return l.displayName(reportSceneNames, channel)
 }
 
-// sortByRailAndChannel brings lines into an order that is the same in each month.
+// sortByRailAndChannel sorts lines into a fixed order that does not depend on the amounts.
 func sortByRailAndChannel(lines []Line) {
 	slices.SortFunc(lines, func(a, b Line) int {
 		return cmp.Or(compareCurrencies(a.Currency, b.Currency), slices.Index(Rails, a.Of)-slices.Index(Rails, b.Of),
@@ -41,10 +44,10 @@ func sortByRailAndChannel(lines []Line) {
 	})
 }
 
-// findLine returns the line with this name and currency, or nil.
-func findLine(lines []Line, of, currency string) *Line {
-	if at := slices.IndexFunc(lines, func(line Line) bool { return line.Of == of && line.Currency == currency }); at >= 0 {
-		return &lines[at]
+// findLine returns the line with the given subject and currency, or nil.
+func findLine(lines []Line, subject, currency string) *Line {
+	if i := slices.IndexFunc(lines, func(line Line) bool { return line.Of == subject && line.Currency == currency }); i >= 0 {
+		return &lines[i]
 	}
 	return nil
 }
@@ -64,8 +67,8 @@ func (t *Table) addSumRow(line *Line, texts ...string) {
 	t.addChapterRow(line, texts...)
 }
 
-// RailTable returns the table of rails by channel, with a sum for each rail that has several
-// channels, and for each currency. It returns nil if there are no payments.
+// RailTable returns the table of rails by channel, or nil if there are no payments. It includes a
+// total per currency, and a subtotal for each rail with several channels.
 func (m *Month) RailTable(l Language) *Table {
 	lines := m.RailChannels
 	if len(lines) == 0 {
@@ -78,7 +81,7 @@ func (m *Month) RailTable(l Language) *Table {
 	}
 	for i := range lines {
 		line := &lines[i]
-		rail := l.wordName(railNames, line.Of)
+		rail := l.displayName(railNames, line.Of)
 		table.addChapterRow(line, rail, l.channelName(line.Channel))
 		if isSameRail(i, i-1) && !isSameRail(i, i+1) {
 			table.addSumRow(findLine(m.Rails, line.Of, line.Currency), rail, l.translate("Subtotal"))
@@ -90,8 +93,8 @@ func (m *Month) RailTable(l Language) *Table {
 	return table
 }
 
-// WalletTable returns the table of foreign wallets by name, with a sum for each currency. It returns
-// nil if no foreign wallet was used.
+// WalletTable returns the table of foreign wallets, with a total per currency. It returns nil if no
+// foreign wallet was used.
 func (m *Month) WalletTable(l Language) *Table {
 	lines := m.ForeignWallets
 	if len(lines) == 0 {
@@ -113,35 +116,37 @@ func (m *Month) WalletTable(l Language) *Table {
 	return table
 }
 
-// NamedLine is a line of the first chapter with its name for readers, such as 银联 小程序.
+// NamedLine is a [Line] with a display name, such as "UnionPay · App".
 type NamedLine struct {
 	Name string
 	*Line
 }
 
-// inYuan returns the lines that have payments in yuan in the month, with their names.
-func inYuan(lines []Line, nameOf func(*Line) string) (named []NamedLine) {
+// yuanLines returns the CNY lines that have payments this month, with their display names.
+func yuanLines(lines []Line, displayName func(*Line) string) (named []NamedLine) {
 	for i := range lines {
 		if line := &lines[i]; line.Currency == "CNY" && line.Count > 0 {
-			named = append(named, NamedLine{nameOf(line), line})
+			named = append(named, NamedLine{displayName(line), line})
 		}
 	}
 	return named
 }
 
-// Comparison is a chart of the first chapter. It compares the daily amounts of lines in yuan.
+// Comparison is a bar chart that compares the average daily CNY amounts of several lines.
 type Comparison struct {
 	Title string
 	Lines []NamedLine
 }
 
-// maxChartedWallets is the number of wallets in a chart. The table has all.
+// maxChartedWallets limits the wallets in a chart. The table is not limited.
 const maxChartedWallets = 12
 
 // RailComparison returns the chart of rails by channel, or nil if there is nothing to compare.
 func (m *Month) RailComparison(l Language) *Comparison {
 	return newComparison(l.translate("Daily amount by rail and channel, CNY"),
-		inYuan(m.RailChannels, func(line *Line) string { return l.wordName(railNames, line.Of) + " · " + l.channelName(line.Channel) }))
+		yuanLines(m.RailChannels, func(line *Line) string {
+			return l.displayName(railNames, line.Of) + " · " + l.channelName(line.Channel)
+		}))
 }
 
 // WalletComparison returns the chart of the largest foreign wallets, or nil if there is nothing to
@@ -158,10 +163,9 @@ func newComparison(title string, lines []NamedLine) *Comparison {
 	return &Comparison{title, lines}
 }
 
-// namedWallets returns the foreign wallets that have payments in yuan in the month, the largest
-// amount first.
+// namedWallets returns the foreign wallets with CNY payments this month, largest amount first.
 func (m *Month) namedWallets(l Language) []NamedLine {
-	return inYuan(m.ForeignWallets, func(line *Line) string {
+	return yuanLines(m.ForeignWallets, func(line *Line) string {
 		brand := l.walletName(line.Of)
 		switch line.Of {
 		case "":
@@ -176,32 +180,32 @@ func (m *Month) namedWallets(l Language) []NamedLine {
 	})
 }
 
-// Summary is the first chapter in sentences. It is about payments in yuan.
+// Summary is the first chapter in prose. It covers only CNY payments.
 type Summary struct {
 	Overview string
 	Rails    []string // a paragraph for each rail
 	Wallets  string   // empty if no foreign wallet was used
 }
 
-// maxDescribedWallets is the number of wallets that the summary names.
+// maxDescribedWallets limits the wallets mentioned in the summary.
 const maxDescribedWallets = 5
 
-// Summary returns the first chapter in sentences.
+// Summary returns the first chapter in prose.
 func (m *Month) Summary(l Language) (s Summary) {
-	all := findLine(m.All, "", "CNY")
-	if all == nil {
+	total := findLine(m.All, "", "CNY")
+	if total == nil {
 		return s
 	}
 	s.Overview = l.format("In %s, the number of payments in yuan was %s, and their amount %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
-		m.monthName(l), l.shortNumber(all.Count), l.shortYuan(all.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), all, nil)
+		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
 		s.Overview += l.format(" Some days are not closed or cannot be read, so they are in no figure; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
 	}
 	for _, rail := range Rails {
 		if line := findLine(m.Rails, rail, "CNY"); line != nil && line.Count > 0 {
-			channels := inYuan(m.RailChannels, func(line *Line) string { return l.channelName(line.Channel) })
+			channels := yuanLines(m.RailChannels, func(line *Line) string { return l.channelName(line.Channel) })
 			channels = slices.DeleteFunc(channels, func(c NamedLine) bool { return c.Of != rail })
-			s.Rails = append(s.Rails, l.describe(l.format("%s: ", "%s：", l.wordName(railNames, rail)), line, channels))
+			s.Rails = append(s.Rails, l.describe(l.format("%s: ", "%s：", l.displayName(railNames, rail)), line, channels))
 		}
 	}
 	if line := findLine(m.AllForeignWallets, "", "CNY"); line != nil && line.Count > 0 {
@@ -211,8 +215,8 @@ func (m *Month) Summary(l Language) (s Summary) {
 	return s
 }
 
-// describe returns a paragraph about a line and its parts. A single part is left out, because it
-// would repeat the line.
+// describe returns a paragraph about a line and its breakdown into parts. A single part is omitted,
+// because it would repeat the line.
 func (l Language) describe(opening string, line *Line, parts []NamedLine) string {
 	text := opening + l.describeAverage(line) + l.format("; since launch, %s payments and %s CNY.", "；上线以来累计%s笔、%s元。",
 		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount))
@@ -232,11 +236,11 @@ func (l Language) describeAverage(line *Line) string {
 		return text
 	}
 	count, amount := line.Change.Count, line.Change.Amount
-	second := l.describeChange(amount)
-	if count > 0 && amount > 0 || count < 0 && amount < 0 { // the direction is said once
-		second = percent(amount)[1:]
+	amountChange := l.describeChange(amount)
+	if count > 0 && amount > 0 || count < 0 && amount < 0 { // same direction: "up 1% and 2%"
+		amountChange = percent(amount)[1:]
 	}
-	return text + l.format(", %s and %s on the month before", "，环比分别%s、%s", l.describeChange(count), second)
+	return text + l.format(", %s and %s on the month before", "，环比分别%s、%s", l.describeChange(count), amountChange)
 }
 
 func (l Language) describeChange(perMille int64) string {

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// lineKey identifies a line.
+// lineKey identifies a row in one of the report's tables.
 type lineKey struct{ name, channel, country, currency string }
 
-// lineSums has the totals of one line: for the month and for the month before, and up to the end of
-// the month from January and from the launch.
-type lineSums struct{ month, monthBefore, year, launch Total }
+// lineSums holds the totals of one row. yearToDate and sinceLaunch run to the end of the report's
+// month.
+type lineSums struct{ month, prevMonth, yearToDate, sinceLaunch Total }
 
 // The tables of a [Month].
 const (
@@ -20,30 +20,30 @@ const (
 	railChannelTable
 	foreignWalletTable
 	allForeignWalletTable
-	institutionTable // this table and the following ones have no totals since launch
+	institutionTable // from here on, tables have no totals since launch
 	sceneTable
 	countryTable
 	tableCount
 )
 
-// monthCounter collects the sums for the report of a month.
+// monthCounter accumulates the sums for a monthly report. A day is "closed" once an institution has
+// submitted its figures.
 type monthCounter struct {
-	month, monthBefore string
-	closedDays         dayCounts            // days that at least one institution has closed
-	ownDays            map[string]dayCounts // closed days of each institution
-	isComparable       bool                 // the same institutions have closed days in both months
-	tables             [tableCount]map[lineKey]*lineSums
-	launch             Launch
-	// withWallets and withoutWallets have the institutions that have closed a day with inbound
-	// payments in one of the two months, with and without names of wallets.
+	month, prevMonth  string
+	closedDays        dayCounts // days closed by at least one institution
+	daysByInstitution map[string]dayCounts
+	isComparable      bool // the same institutions reported in both months
+	tables            [tableCount]map[lineKey]*lineSums
+	launch            Launch
+	// withWallets and withoutWallets are the sets of institutions that reported a day of inbound
+	// payments with and without wallet names. They cover the report's month and the previous month.
 	withWallets, withoutWallets map[string]bool
 }
 
-// dayCounts has the number of closed days in the month, and in the month before.
-type dayCounts struct{ month, monthBefore int }
+type dayCounts struct{ month, prevMonth int }
 
 func newMonthCounter(start time.Time, earlier *EarlierTotals) *monthCounter {
-	c := &monthCounter{month: start.Format("2006-01"), monthBefore: start.AddDate(0, -1, 0).Format("2006-01"), withWallets: map[string]bool{}, withoutWallets: map[string]bool{}}
+	c := &monthCounter{month: start.Format("2006-01"), prevMonth: start.AddDate(0, -1, 0).Format("2006-01"), withWallets: map[string]bool{}, withoutWallets: map[string]bool{}}
 	for i := range c.tables {
 		c.tables[i] = map[lineKey]*lineSums{}
 	}
@@ -53,17 +53,17 @@ func newMonthCounter(start time.Time, earlier *EarlierTotals) *monthCounter {
 	c.launch = Launch{From: earlier.Launched, EarlierUntil: earlier.Until, EarlierVersion: earlier.Version}
 	for i := range earlier.Figures {
 		f := &earlier.Figures[i]
-		c.visitLines("", f, func(s *lineSums) { s.launch.add(f) })
+		c.visitLines("", f, func(s *lineSums) { s.sinceLaunch.add(f) })
 	}
 	return c
 }
 
-// visitLines visits the sums of each line in which a figure of an institution counts.
+// visitLines calls visit for each row that f contributes to, creating rows as needed.
 func (c *monthCounter) visitLines(institution string, f *Figure, visit func(*lineSums)) {
-	for table, k := range [tableCount]lineKey{
+	for table, key := range [tableCount]lineKey{
 		railTable:          {name: f.Rail},
 		railChannelTable:   {name: f.Rail, channel: f.chapterChannel()},
-		foreignWalletTable: {name: f.Wallet, country: cmp.Or(f.Country, wallets[f.Wallet].home)},
+		foreignWalletTable: {name: f.Wallet, country: cmp.Or(f.Country, wallets[f.Wallet].homeCountry)},
 		institutionTable:   {name: institution},
 		sceneTable:         {name: f.reportScene()},
 		countryTable:       {name: f.Scene, country: f.Country},
@@ -72,11 +72,11 @@ func (c *monthCounter) visitLines(institution string, f *Figure, visit func(*lin
 		if table == countryTable && f.Scene == "domestic" || isForeignWalletTable && f.Scene != "inbound" {
 			continue
 		}
-		k.currency = f.Currency
-		s := c.tables[table][k]
+		key.currency = f.Currency
+		s := c.tables[table][key]
 		if s == nil {
 			s = &lineSums{}
-			c.tables[table][k] = s
+			c.tables[table][key] = s
 		}
 		visit(s)
 	}
@@ -91,7 +91,7 @@ func (c *monthCounter) add(d *Day) {
 	if c.launch.EarlierUntil == "" {
 		c.launch.From = min(cmp.Or(c.launch.From, d.Date), d.Date)
 	}
-	if dayMonth >= c.monthBefore {
+	if dayMonth >= c.prevMonth {
 		c.recordWalletNames(d)
 	}
 	for i := range d.Figures {
@@ -100,20 +100,20 @@ func (c *monthCounter) add(d *Day) {
 			if dayMonth == c.month {
 				s.month.add(f)
 			}
-			if dayMonth == c.monthBefore {
-				s.monthBefore.add(f)
+			if dayMonth == c.prevMonth {
+				s.prevMonth.add(f)
 			}
 			if dayMonth[:4] == c.month[:4] {
-				s.year.add(f)
+				s.yearToDate.add(f)
 			}
 			if d.Date > c.launch.EarlierUntil {
-				s.launch.add(f)
+				s.sinceLaunch.add(f)
 			}
 		})
 	}
 }
 
-// recordWalletNames records whether a day with inbound payments names their wallets.
+// recordWalletNames updates withWallets and withoutWallets for a day.
 func (c *monthCounter) recordWalletNames(d *Day) {
 	switch {
 	case d.HasWallets():
@@ -123,8 +123,8 @@ func (c *monthCounter) recordWalletNames(d *Day) {
 	}
 }
 
-// areWalletsPartlyNamed reports whether an institution has named wallets on only some days of the
-// two months. The change of a wallet would then mostly show when the institution began to name it.
+// areWalletsPartlyNamed reports whether any institution supplied wallet names on some days but not
+// on others. A wallet's month-on-month change would then reflect the reporting, not the payments.
 func (c *monthCounter) areWalletsPartlyNamed() bool {
 	for institution := range c.withWallets {
 		if c.withoutWallets[institution] {
@@ -143,26 +143,25 @@ func (c *monthCounter) fillTables(m *Month) {
 	sortByRailAndChannel(m.RailChannels)
 }
 
-// sortedLines returns the rows of a table. Rows in yuan come first, then rows in other currencies.
-// For each currency, the largest amounts come first. The averages of an institution are over its
-// own closed days.
+// sortedLines returns the rows of a table, ordered by currency with CNY first, and then by
+// descending amount. An institution's averages are computed over the days that it closed.
 func (c *monthCounter) sortedLines(table int) []Line {
 	lines, mayCompare := []Line{}, c.isComparable && (table != foreignWalletTable || !c.areWalletsPartlyNamed())
-	for k, s := range c.tables[table] {
-		days, isComparable, sinceLaunch := c.closedDays, mayCompare, s.launch
+	for key, s := range c.tables[table] {
+		days, isComparable, sinceLaunch := c.closedDays, mayCompare, s.sinceLaunch
 		if table >= institutionTable {
 			sinceLaunch = Total{}
 		}
-		if s.month.Count == 0 && s.year.Count == 0 && s.monthBefore.Count == 0 && sinceLaunch.Count == 0 {
+		if s.month.Count == 0 && s.yearToDate.Count == 0 && s.prevMonth.Count == 0 && sinceLaunch.Count == 0 {
 			continue
 		}
 		if table == institutionTable {
-			days, isComparable = c.ownDays[k.name], true
+			days, isComparable = c.daysByInstitution[key.name], true
 		}
-		line := Line{Of: k.name, Channel: k.channel, Country: k.country, Currency: k.currency, Count: s.month.Count, Amount: s.month.Amount, Sum: s.year, SinceLaunch: sinceLaunch,
+		line := Line{Of: key.name, Channel: key.channel, Country: key.country, Currency: key.currency, Count: s.month.Count, Amount: s.month.Amount, Sum: s.yearToDate, SinceLaunch: sinceLaunch,
 			Days: days.month, Daily: Average{average(s.month.Count, days.month), average(s.month.Amount, days.month)}}
-		if isComparable && s.monthBefore.Count > 0 && s.monthBefore.Amount > 0 && days.month > 0 {
-			line.Change = &Change{changePerMille(s.month.Count, days.month, s.monthBefore.Count, days.monthBefore), changePerMille(s.month.Amount, days.month, s.monthBefore.Amount, days.monthBefore)}
+		if isComparable && s.prevMonth.Count > 0 && s.prevMonth.Amount > 0 && days.month > 0 {
+			line.Change = &Change{changePerMille(s.month.Count, days.month, s.prevMonth.Count, days.prevMonth), changePerMille(s.month.Amount, days.month, s.prevMonth.Amount, days.prevMonth)}
 		}
 		lines = append(lines, line)
 	}
@@ -172,7 +171,7 @@ func (c *monthCounter) sortedLines(table int) []Line {
 	return lines
 }
 
-// compareCurrencies puts the yuan before all other currencies.
+// compareCurrencies orders CNY first and the rest alphabetically.
 func compareCurrencies(a, b string) int {
 	switch {
 	case a == b:

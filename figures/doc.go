@@ -1,5 +1,9 @@
-// Package figures adds up an institution's payments by day, and makes the report of a month from
-// the days. The report begins with each rail (the network that carries the payment) by channel, and
-// with foreign wallets by name. Further tables are by institution, by scene and by country. It counts
-// payments, not risk checks: a payment can have two checks, or none.
+// Package figures sums an institution's payments by day, and builds monthly reports from the daily
+// sums.
+//
+// A report starts with a breakdown by rail (the clearing network) and channel (app, QR code and so
+// on), followed by foreign wallets. Further tables are by institution, payment scenario and
+// country.
+//
+// The package counts payments, not risk checks. A payment may have two checks, or none.
 package figures

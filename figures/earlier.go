@@ -6,27 +6,27 @@ import (
 	"time"
 )
 
-// EarlierTotals are the payments of all institutions from the launch of the service until the time
-// when institutions began to close days (期初累计数). The hub enters them once, and reports add them
-// to the totals since launch. A correction is a new version.
+// EarlierTotals are the opening balances (期初累计数) for a report's totals since launch. They cover all
+// institutions' payments from the launch of the service until daily reporting began. The hub, the
+// network's clearing house, enters them once. A correction is a new version.
 type EarlierTotals struct {
-	Launched string   `json:"launched"` // first day that the totals include, such as 2023-09-01
-	Until    string   `json:"until"`    // last day that they include
+	Launched string   `json:"launched"` // first day covered, such as 2023-09-01
+	Until    string   `json:"until"`    // last day covered
 	Version  int      `json:"version"`
 	Salt     []byte   `json:"salt"` // random for each version, as in [Day]
 	Figures  []Figure `json:"figures"`
 }
 
-// maxEarlierSum is the largest count or amount of one figure in earlier totals. They cover years, so
-// it is larger than maxSum.
+// maxEarlierSum is the largest count or amount in one figure. It exceeds maxSum because earlier
+// totals cover years.
 const maxEarlierSum = 100 * maxSum
 
-// Commits returns the text whose hash the hub publishes in the ledger; see [Day.Commits].
+// Commits returns the text that the hub hashes and publishes in the ledger; see [Day.Commits].
 func (e *EarlierTotals) Commits() []byte {
 	return appendFigures(fmt.Appendf(nil, "earlier totals\n%s\n%s\n%d\n%x\n", e.Launched, e.Until, e.Version, e.Salt), e.Figures, true)
 }
 
-// Valid validates the totals. Like [Day.Valid], it replaces words that this version does not know.
+// Valid validates the totals. Like [Day.Valid], it replaces unknown rails and channels.
 func (e *EarlierTotals) Valid() error {
 	if err := e.ValidDates(); err != nil {
 		return err
@@ -36,9 +36,9 @@ func (e *EarlierTotals) Valid() error {
 
 // ValidDates validates the first and the last day of the totals.
 func (e *EarlierTotals) ValidDates() error {
-	for _, day := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
-		if _, err := time.Parse(time.DateOnly, day[1]); err != nil {
-			return fmt.Errorf("%s: %q is not a date; write it like 2026-09-30", day[0], day[1])
+	for _, field := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
+		if _, err := time.Parse(time.DateOnly, field[1]); err != nil {
+			return fmt.Errorf("%s: %q is not a date; write it like 2026-09-30", field[0], field[1])
 		}
 	}
 	if e.Launched > e.Until {
@@ -48,23 +48,24 @@ func (e *EarlierTotals) ValidDates() error {
 }
 
 // Equal reports whether two versions have the same dates and figures.
-func (e *EarlierTotals) Equal(o *EarlierTotals) bool {
-	return e.Launched == o.Launched && e.Until == o.Until && slices.Equal(e.Figures, o.Figures)
+func (e *EarlierTotals) Equal(other *EarlierTotals) bool {
+	return e.Launched == other.Launched && e.Until == other.Until && slices.Equal(e.Figures, other.Figures)
 }
 
-// Launch says which payments are in the totals since launch.
+// Launch describes the period covered by a report's totals since launch.
 type Launch struct {
-	// From is the first day in the totals. Without earlier totals, it is the first closed day.
+	// From is the first day covered. Without earlier totals, it is the first day with reported
+	// figures.
 	From string `json:"from"`
 	// EarlierUntil is the last day of the [EarlierTotals], and EarlierVersion their version. Both are
 	// zero if the report has none.
 	EarlierUntil   string `json:"earlier_until,omitempty"`
 	EarlierVersion int    `json:"earlier_version,omitempty"`
-	// EarlierUnread means that the hub has entered earlier totals, but they cannot be read.
+	// EarlierUnread is set if earlier totals exist but cannot be read.
 	EarlierUnread bool `json:"earlier_unread,omitempty"`
 }
 
-// launchNote returns the sentences that say which payments are in the totals since launch.
+// launchNote returns a footnote that explains which period the totals since launch cover.
 func (m *Month) launchNote(l Language) string {
 	launch := m.Launch
 	if launch.EarlierUntil == "" {

@@ -12,7 +12,7 @@ import (
 
 var domesticWords = Words{Rail: "unionpay", Channel: "app", Scene: "domestic", Currency: "CNY"}
 
-func noonOf(date string) time.Time {
+func noonOn(date string) time.Time {
 	t, err := time.ParseInLocation(time.DateOnly, date, time.Local)
 	if err != nil {
 		panic(err)
@@ -20,15 +20,14 @@ func noonOf(date string) time.Time {
 	return t.Add(12 * time.Hour)
 }
 
-// closedDay returns a day with one figure. The institution has sent (closed) it within the time
-// limit.
+// closedDay returns a day with one figure, submitted ("closed") on time.
 func closedDay(institution, date string, count, amount int64) Day {
-	return Day{Date: date, Version: 1, ClosedAt: noonOf(date).Add(18 * time.Hour).UnixMilli(), Institution: institution, Figures: []Figure{{domesticWords, count, amount}}}
+	return Day{Date: date, Version: 1, ClosedAt: noonOn(date).Add(18 * time.Hour).UnixMilli(), Institution: institution, Figures: []Figure{{domesticWords, count, amount}}}
 }
 
-func makeReport(t *testing.T, month string, days ...Day) *Month {
+func mustReport(t *testing.T, month string, days ...Day) *Month {
 	t.Helper()
-	m, err := Report(month, days, nil, noonOf("2030-01-01"))
+	m, err := Report(month, days, nil, noonOn("2030-01-01"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,31 +55,31 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var b Book
-			if err := b.Add("T-1", noonOf("2026-12-03"), app, 100); err != nil {
+			if err := b.Add("T-1", noonOn("2026-12-03"), app, 100); err != nil {
 				t.Fatal(err)
 			}
-			err := b.Add(c.transactionID, noonOf(c.date), c.words, c.amount)
+			err := b.Add(c.transactionID, noonOn(c.date), c.words, c.amount)
 			if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
-				t.Errorf("the error is %v, want %q", err, c.wantError)
+				t.Errorf("got error %v, want %q", err, c.wantError)
 			}
 			if days := b.Days(); len(days) != 1 || len(days[0].Figures) != 1 || days[0].Figures[0] != (Figure{app, 1, 100}) {
-				t.Errorf("the book has %+v", days)
+				t.Errorf("got days %+v, want only the first payment", days)
 			}
 		})
 	}
 	var b Book
 	for range 2 {
-		if err := b.Add("", noonOf("2026-12-03"), app, 100); err != nil {
+		if err := b.Add("", noonOn("2026-12-03"), app, 100); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if n := b.Days()[0].Payments(); n != 2 || b.Twice != 0 {
-		t.Errorf("%d of two payments without a transaction id count, want 2", n)
+		t.Errorf("got %d payments without a transaction id, want 2", n)
 	}
 }
 
-// The totals of each table must equal the sums of the payments, even if some payments are added
-// several times.
+// Each table must add up to the sum of the payments, even if some payments are added more than
+// once.
 func TestReportTablesAddUpToThePayments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		type payment struct {
@@ -95,10 +94,10 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 			}
 			return payment{rapid.IntRange(1, 31).Draw(t, "day"), rapid.IntRange(0, 1e9).Draw(t, "amount"), w}
 		}), 1, 60).Draw(t, "payments")
-		book, want, wantAbroad := Book{}, map[string]Total{}, map[string]Total{}
+		book, want, wantCrossBorder := Book{}, map[string]Total{}, map[string]Total{}
 		for i, p := range payments {
 			for range rapid.IntRange(1, 3).Draw(t, "times") {
-				if err := book.Add(fmt.Sprint("T-", i), noonOf(fmt.Sprintf("2026-12-%02d", p.day)), p.words, int64(p.amount)); err != nil {
+				if err := book.Add(fmt.Sprint("T-", i), noonOn(fmt.Sprintf("2026-12-%02d", p.day)), p.words, int64(p.amount)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -106,9 +105,9 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 			sum.Count, sum.Amount = sum.Count+1, sum.Amount+int64(p.amount)
 			want[p.words.Currency] = sum
 			if p.words.Scene != "domestic" {
-				sum = wantAbroad[p.words.Currency]
+				sum = wantCrossBorder[p.words.Currency]
 				sum.Count, sum.Amount = sum.Count+1, sum.Amount+int64(p.amount)
-				wantAbroad[p.words.Currency] = sum
+				wantCrossBorder[p.words.Currency] = sum
 			}
 		}
 		days := book.Days()
@@ -118,20 +117,20 @@ func TestReportTablesAddUpToThePayments(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m, err := Report("2026-12", days, nil, noonOf("2027-01-02"))
+		m, err := Report("2026-12", days, nil, noonOn("2027-01-02"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for name, table := range map[string][]Line{"all": m.All, "by institution": m.By, "rails": m.Rails, "rails by channel": m.RailChannels, "scenes": m.Scenes, "wallets": m.Wallets} {
-			got, sums := map[string]Total{}, want
+			got, wantSums := map[string]Total{}, want
 			if name == "wallets" {
-				sums = wantAbroad
+				wantSums = wantCrossBorder
 			}
 			for _, line := range table {
 				got[line.Currency] = Total{got[line.Currency].Count + line.Count, got[line.Currency].Amount + line.Amount}
 			}
-			if fmt.Sprint(got) != fmt.Sprint(sums) {
-				t.Fatalf("%s: the lines add up to %v, want %v", name, got, sums)
+			if fmt.Sprint(got) != fmt.Sprint(wantSums) {
+				t.Fatalf("%s: the lines add up to %v, want %v", name, got, wantSums)
 			}
 		}
 	})
@@ -156,44 +155,43 @@ func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
 		{"two institutions on one day", "2026-02", []Day{closedDay("a", "2026-02-01", 1, 9), closedDay("b", "2026-02-01", 1, 5)}, Line{Count: 2, Amount: 14, Daily: Average{2, 14}, Sum: Total{2, 14}}, 1, 28},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := makeReport(t, c.month, c.days...)
+			m := mustReport(t, c.month, c.days...)
 			c.want.Currency, c.want.Days = "CNY", c.closedDays
 			if len(m.All) != 1 || m.Closed != c.closedDays || m.Days != c.daysInMonth {
 				t.Fatalf("%d of %d days are closed, and there are %d lines", m.Closed, m.Days, len(m.All))
 			}
 			got := m.All[0]
 			if (got.Change == nil) != (c.want.Change == nil) || got.Change != nil && *got.Change != *c.want.Change {
-				t.Errorf("the change is %+v, want %+v", got.Change, c.want.Change)
+				t.Errorf("got change %+v, want %+v", got.Change, c.want.Change)
 			}
 			if got.Change, c.want.Change, got.SinceLaunch = nil, nil, (Total{}); got != c.want {
-				t.Errorf("the line is %+v, want %+v", got, c.want)
+				t.Errorf("got line %+v, want %+v", got, c.want)
 			}
 		})
 	}
 }
 
-// The report compares two months by their closed days. The line of an institution is compared by
-// its own closed days. A total is compared only if the same institutions have closed days in both
-// months.
+// Month-on-month changes compare daily averages. An institution's row uses only the days that it
+// reported. The total has a change only if the same institutions reported in both months.
 func TestChangeNeedsTheSameInstitutionsInBothMonths(t *testing.T) {
-	a := []Day{closedDay("a", "2026-11-01", 10, 1000), closedDay("a", "2026-12-01", 20, 2000), closedDay("a", "2026-12-02", 20, 2000)}
+	daysOfA := []Day{closedDay("a", "2026-11-01", 10, 1000), closedDay("a", "2026-12-01", 20, 2000), closedDay("a", "2026-12-02", 20, 2000)}
 	for _, c := range []struct {
 		name   string
 		others []Day
-		want   string // change of the total in thousandths, and the institutions that joined
+		want   string // change of the total in per mille, then m.Joined
 	}{
 		{"one institution", nil, "1000 []"},
 		{"a second institution closes other days", []Day{closedDay("b", "2026-11-02", 10, 1000), closedDay("b", "2026-12-03", 5, 500)}, "500 []"},
 		{"a second institution joins", []Day{closedDay("b", "2026-12-03", 1000, 1), closedDay("b", "2026-12-05", 1000, 1)}, "- [{b 2026-12-03 2026-12-05 0}]"},
 		{"a second institution has left", []Day{closedDay("b", "2026-11-03", 1000, 1)}, "- []"},
 	} {
-		m := makeReport(t, "2026-12", append(c.others, a...)...)
+		m := mustReport(t, "2026-12", append(c.others, daysOfA...)...)
 		total := "-"
 		if change := m.All[0].Change; change != nil {
 			total = fmt.Sprint(change.Count)
 		}
 		if got := fmt.Sprint(total, " ", m.Joined); got != c.want {
-			t.Errorf("%s: the total has %s, want %s", c.name, got, c.want)
+			t.Errorf("%s: got total %s, want %s", c.name, got, c.want)
 		}
 		for _, line := range m.By {
 			if line.Of == "a" && (line.Change == nil || line.Change.Count != 1000 || line.Daily.Count != 20) {
@@ -204,12 +202,12 @@ func TestChangeNeedsTheSameInstitutionsInBothMonths(t *testing.T) {
 }
 
 func TestInstitutionWithoutClosedDayIsMissing(t *testing.T) {
-	m, err := Report("2026-12", []Day{closedDay("a", "2026-12-01", 1, 1), closedDay("a", "2026-12-02", 1, 1)}, nil, noonOf("2026-12-03"))
+	m, err := Report("2026-12", []Day{closedDay("a", "2026-12-01", 1, 1), closedDay("a", "2026-12-02", 1, 1)}, nil, noonOn("2026-12-03"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.Expect([]string{"a", "b"}, noonOf("2026-12-03")); fmt.Sprint(m.Missing) != "[{b 2026-12-01 2026-12-02 0}]" {
-		t.Errorf("missing are %v", m.Missing)
+	if m.Expect([]string{"a", "b"}, noonOn("2026-12-03")); fmt.Sprint(m.Missing) != "[{b 2026-12-01 2026-12-02 0}]" {
+		t.Errorf("got missing days %v, want both days of b", m.Missing)
 	}
 }
 
@@ -224,10 +222,10 @@ func TestSpanBeginsInJanuaryOrTheMonthBefore(t *testing.T) {
 
 func TestRemarksListMissingLateAndCorrectedDays(t *testing.T) {
 	late, corrected := closedDay("a", "2026-12-02", 1, 1), closedDay("a", "2026-12-03", 1, 1)
-	late.ClosedAt = noonOf("2026-12-04").UnixMilli()
-	corrected.Version, corrected.FirstClosed, corrected.ClosedAt = 3, corrected.ClosedAt, noonOf("2026-12-20").UnixMilli()
+	late.ClosedAt = noonOn("2026-12-04").UnixMilli()
+	corrected.Version, corrected.FirstClosed, corrected.ClosedAt = 3, corrected.ClosedAt, noonOn("2026-12-20").UnixMilli()
 	days := []Day{closedDay("a", "2026-12-01", 1, 1), late, corrected, closedDay("b", "2026-11-30", 1, 1), closedDay("left", "2026-10-30", 1, 1)}
-	m, err := Report("2026-12", days, []Remark{{Institution: "a", From: "2026-12-05", To: "2026-12-05"}}, noonOf("2026-12-07"))
+	m, err := Report("2026-12", days, []Remark{{Institution: "a", From: "2026-12-05", To: "2026-12-05"}}, noonOn("2026-12-07"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,19 +239,19 @@ func TestRemarksListMissingLateAndCorrectedDays(t *testing.T) {
 		"unread":    {m.Unread, "[{a 2026-12-05 2026-12-05 0}]"},
 	} {
 		if got := fmt.Sprint(c.got); got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
 
-// The hub cannot validate figures before an institution encrypts them. Wrong figures must not
-// change the figures of other institutions.
-func TestWrongDayDoesNotChangeOtherFigures(t *testing.T) {
-	rightDay := closedDay("honest", "2026-12-01", 7, 700)
+// Figures are submitted encrypted, so they cannot be validated on arrival. One institution's bogus
+// figures must not corrupt the rest of the report.
+func TestBogusDayDoesNotAffectOtherFigures(t *testing.T) {
+	validDay := closedDay("honest", "2026-12-01", 7, 700)
 	for name, d := range map[string]Day{
 		"a negative sum":     {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, -700}}},
 		"no payments":        {Date: "2026-12-01", Figures: []Figure{{domesticWords, 0, 700}}},
-		"an endless amount":  {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, math.MaxInt64}}},
+		"a huge amount":      {Date: "2026-12-01", Figures: []Figure{{domesticWords, 1, math.MaxInt64}}},
 		"a made-up currency": {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "domestic", Currency: "<b>"}, 1, 1}}},
 		"a made-up country":  {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "inbound", Currency: "CNY", Country: "=1"}, 1, 1}}},
 		"a made-up scene":    {Date: "2026-12-01", Figures: []Figure{{Words{Scene: "13800138000", Currency: "CNY"}, 1, 1}}},
@@ -261,27 +259,27 @@ func TestWrongDayDoesNotChangeOtherFigures(t *testing.T) {
 		"too many figures":   {Date: "2026-12-01", Figures: make([]Figure, maxFigures+1)},
 	} {
 		if err := d.Valid(); err == nil {
-			t.Errorf("%s: it is valid", name)
+			t.Errorf("%s: got no error", name)
 		}
 	}
 
-	oddDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Words{"<script>", "13800138000", "domestic", "TH", "CNY", "K"}, 1, 1},
+	hostileDay := Day{Date: "2026-12-01", Version: 1, Institution: "=cmd()", ClosedAt: 1, Figures: []Figure{{Words{"<script>", "13800138000", "domestic", "TH", "CNY", "K"}, 1, 1},
 		{Words{Scene: "inbound", Currency: "CNY", Wallet: "13800138000"}, 1, 1}, {Words{Scene: "inbound", Currency: "CNY", Wallet: "<script>"}, 1, 1}}}
-	if err := oddDay.Valid(); err != nil {
-		t.Fatal(err) // a newer program can send rails that this one does not know
+	if err := hostileDay.Valid(); err != nil {
+		t.Fatal(err) // unknown rails may come from a newer release
 	}
 	hugeDays := make([]Day, 0, 1200)
 	for i := range cap(hugeDays) {
-		hugeDays = append(hugeDays, closedDay("huge", noonOf("2026-01-01").AddDate(0, 0, i%365).Format(time.DateOnly), maxSum, maxSum))
+		hugeDays = append(hugeDays, closedDay("huge", noonOn("2026-01-01").AddDate(0, 0, i%365).Format(time.DateOnly), maxSum, maxSum))
 	}
-	m := makeReport(t, "2026-12", append(hugeDays, rightDay, oddDay)...)
+	m := mustReport(t, "2026-12", append(hugeDays, validDay, hostileDay)...)
 	for _, line := range m.By {
 		if line.Of == "honest" && (line.Count != 7 || line.Amount != 700) || line.Amount < 0 || line.Sum.Amount < line.Amount {
-			t.Errorf("the line is %+v", line)
+			t.Errorf("got unexpected line %+v", line)
 		}
 	}
 	var page, sheet strings.Builder
-	if err := m.WriteHTML(&page, English, noonOf("2027-01-02")); err != nil {
+	if err := m.WriteHTML(&page, English, noonOn("2027-01-02")); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.WriteCSV(&sheet, English); err != nil {
@@ -289,15 +287,15 @@ func TestWrongDayDoesNotChangeOtherFigures(t *testing.T) {
 	}
 	for _, text := range []string{page.String(), sheet.String()} {
 		if strings.Contains(text, "<script") || strings.Contains(text, "13800138000") {
-			t.Error("words of another institution are in the report")
+			t.Error("untrusted text from an institution appears in the report")
 		}
 	}
 	if !strings.Contains(sheet.String(), "\n'=cmd(),CNY,") {
-		t.Error("the name of an institution is a formula")
+		t.Error("the institution name was not escaped in the CSV")
 	}
 }
 
-func TestFillDerivesMissingWords(t *testing.T) {
+func TestFillDerivesMissingFields(t *testing.T) {
 	for _, c := range []struct {
 		name             string
 		words            Words
@@ -322,7 +320,7 @@ func TestFillDerivesMissingWords(t *testing.T) {
 			got = strings.Join([]string{w.Rail, w.Channel, w.Scene, w.Country, w.Currency}, " ")
 		}
 		if !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
 	for _, c := range []struct {
@@ -347,38 +345,38 @@ func TestNumbersHaveSeparatorsUnitsAndNames(t *testing.T) {
 		{Chinese.countryName("TW"), "中国台湾"}, {Chinese.countryName("TH"), "泰国"}, {English.countryName("TH"), "Thailand"}, {English.countryName(""), "Not stated"},
 	} {
 		if c.got != c.want {
-			t.Errorf("%q, want %q", c.got, c.want)
+			t.Errorf("got %q, want %q", c.got, c.want)
 		}
 	}
 }
 
 func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
-	m := makeReport(t, "2026-12", closedDay("a", "2026-12-01", 1, 1), Day{Date: "2026-12-02", Institution: "a"}, Day{Date: "2026-12-03", Institution: "a"})
+	m := mustReport(t, "2026-12", closedDay("a", "2026-12-01", 1, 1), Day{Date: "2026-12-02", Institution: "a"}, Day{Date: "2026-12-03", Institution: "a"})
 	m.Known = []Known{{What: Checked, Count: 7}}
 	var page strings.Builder
-	if err := m.WriteHTML(&page, English, noonOf("2027-01-02")); err != nil {
+	if err := m.WriteHTML(&page, English, noonOn("2027-01-02")); err != nil {
 		t.Fatal(err)
 	}
 	if text := page.String(); !strings.Contains(text, "<td>0.3</td>") || !strings.Contains(text, "<b>0.3</b>") {
 		t.Error("the daily average of one payment in three days is not shown as 0.3")
 	}
-	_, known, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
-	head, _, _ := strings.Cut(known, "</thead>")
-	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two columns, and <thead> also matches
+	_, knownSection, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
+	head, _, _ := strings.Cut(knownSection, "</thead>")
+	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two columns plus <thead>
 		t.Errorf("the table about risk control has the head %s", head)
 	}
 }
 
 func TestChinesePageHasNoEnglishText(t *testing.T) {
-	m := makeReport(t, "2026-12", closedDay("a", "2026-11-30", 1, 1), closedDay("a", "2026-12-01", 1, 1), closedDay("b", "2026-12-02", 1, 1))
+	m := mustReport(t, "2026-12", closedDay("a", "2026-11-30", 1, 1), closedDay("a", "2026-12-01", 1, 1), closedDay("b", "2026-12-02", 1, 1))
 	var page strings.Builder
-	if err := m.WriteHTML(&page, Chinese, noonOf("2027-01-02")); err != nil {
+	if err := m.WriteHTML(&page, Chinese, noonOn("2027-01-02")); err != nil {
 		t.Fatal(err)
 	}
 	_, body, _ := strings.Cut(page.String(), "<body>")
 	for text := range translations {
 		if len(text) > 4 && strings.Contains(body, ">"+text+"<") {
-			t.Errorf("%q is English", text)
+			t.Errorf("%q is not translated", text)
 		}
 	}
 }
@@ -387,7 +385,7 @@ func BenchmarkBook(b *testing.B) {
 	b.ReportAllocs()
 	var book Book
 	for i := range b.N {
-		if err := book.Add(fmt.Sprint("2026120300000000", i), noonOf("2026-12-03"), domesticWords, 100); err != nil {
+		if err := book.Add(fmt.Sprint("2026120300000000", i), noonOn("2026-12-03"), domesticWords, 100); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -13,17 +13,17 @@ import (
 // Language is the language of a report.
 type Language string
 
-// The languages.
+// The supported languages.
 const (
 	English Language = "en"
 	Chinese Language = "zh"
 )
 
-// note is the text below the tables that explains them.
-const note = "Amounts are in the currency of their row. Daily averages count closed days only; for an institution, its own closed days. Change compares the daily average with the daily average of the month before; – means that the month before has no figures, or that other institutions closed days in that month."
+// methodNote is the footnote that explains the tables.
+const methodNote = "Amounts are in the currency of their row. Daily averages count closed days only; for an institution, its own closed days. Change compares the daily average with the daily average of the month before; – means that the month before has no figures, or that other institutions closed days in that month."
 
-// translations has the Chinese translation of each English text in a report. The names of rails,
-// scenes and so on are in other maps.
+// translations maps the English strings of a report to Chinese. Names of rails, channels and so on
+// are in separate maps.
 var translations = map[string]string{
 	"Payments in %s": "%s支付业务月报", "Institutions": "报送机构", "Closed days": "已报送天数", "%d of %d": "%d／%d", "Made on": "制表日期",
 	"All payments": "总计", "By institution, CNY alone": "按机构（仅人民币）", "By rail": "按清算渠道", "By scene": "按支付场景", "Wallets across borders": "跨境钱包",
@@ -38,11 +38,11 @@ var translations = map[string]string{
 	"Daily amount by rail and channel, CNY": "各清算渠道、支付方式日均金额（人民币元）", "Daily amount of the largest foreign wallets, CNY": "主要境外钱包日均金额（人民币元）",
 	"Payments of the month": "业务开展情况", "Rails": "各清算渠道业务情况", "Foreign wallets": "境外钱包业务情况", "Day by day": "每日交易情况", "Further tables": "分类统计",
 	"How it counts": "统计口径", "Date": "日期",
-	note: "金额单位为该行币种的元（或该币种的基本单位）。日均按已报送天数计算，各机构按其自身已报送天数计算。环比为本月日均与上月日均之比较，“–”表示上月无数据，或两个月的报送机构不同。",
+	methodNote: "金额单位为该行币种的元（或该币种的基本单位）。日均按已报送天数计算，各机构按其自身已报送天数计算。环比为本月日均与上月日均之比较，“–”表示上月无数据，或两个月的报送机构不同。",
 }
 
 func (l Language) translate(text string) string {
-	if zh, known := translations[text]; l == Chinese && known {
+	if zh, ok := translations[text]; l == Chinese && ok {
 		return zh
 	}
 	return text
@@ -57,32 +57,31 @@ func (l Language) translateAll(texts []string) (translated []string) {
 
 // format is fmt.Sprintf with a format for each language.
 func (l Language) format(english, chinese string, args ...any) string {
-	return fmt.Sprintf(l.choose(name{english, chinese}), args...)
+	return fmt.Sprintf(l.choose(localizedName{english, chinese}), args...)
 }
 
-func (l Language) choose(n name) string {
+func (l Language) choose(n localizedName) string {
 	if l == Chinese {
 		return n.zh
 	}
 	return n.en
 }
 
-func (l Language) wordName(names map[string]name, word string) string {
-	if n, known := names[word]; known {
+func (l Language) displayName(names map[string]localizedName, word string) string {
+	if n, ok := names[word]; ok {
 		return l.choose(n)
 	}
 	return word
 }
 
-// officialRegions has the Chinese names that official documents use for some regions. Package
-// display has other names for them.
+// officialRegions overrides package display with the names used in official Chinese documents.
 var officialRegions = map[string]string{"HK": "中国香港", "MO": "中国澳门", "TW": "中国台湾"}
 
-// countryName names a country by its code.
+// countryName returns the name for an ISO 3166 country code.
 func (l Language) countryName(code string) string {
 	region, err := language.ParseRegion(code)
 	if code == "" || err != nil {
-		return l.wordName(reportSceneNames, "")
+		return l.displayName(reportSceneNames, "")
 	}
 	if l == Chinese {
 		if name := officialRegions[code]; name != "" {
@@ -93,7 +92,7 @@ func (l Language) countryName(code string) string {
 	return display.English.Regions().Name(region)
 }
 
-// percent formats a number of thousandths as a percentage, as in +3.1%.
+// percent formats a per mille value as a signed percentage, such as +3.1%.
 func percent(perMille int64) string {
 	sign := "+"
 	if perMille < 0 {
@@ -105,29 +104,28 @@ func percent(perMille int64) string {
 // withCommas formats a number with separators, as in 1,234,567.
 func withCommas(n int64) string {
 	digits := strconv.FormatInt(n, 10)
-	for at := len(digits) - 3; at > 0; at -= 3 {
-		digits = digits[:at] + "," + digits[at:]
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
 }
 
 // Money formats an amount in the main unit of the currency, without the currency's code.
 func Money(minor int64, currency string) string {
-	decimals, known := risk.Decimals(currency)
-	if !known {
+	decimals, ok := risk.Decimals(currency)
+	if !ok {
 		decimals = 2
 	}
 	digits := fmt.Sprintf("%0*d", decimals+1, minor)
-	whole, _ := strconv.ParseInt(digits[:len(digits)-decimals], 10, 64)
+	wholeUnits, _ := strconv.ParseInt(digits[:len(digits)-decimals], 10, 64)
 	if decimals == 0 {
-		return withCommas(whole)
+		return withCommas(wholeUnits)
 	}
-	return withCommas(whole) + "." + digits[len(digits)-decimals:]
+	return withCommas(wholeUnits) + "." + digits[len(digits)-decimals:]
 }
 
-// units are the units for large numbers, the largest first. A number from minimum on is written in
-// the unit.
-var units = map[Language][]struct {
+// numberUnits lists the units for large numbers, largest first. minimum is the value of the unit.
+var numberUnits = map[Language][]struct {
 	minimum int64
 	name    string
 }{English: {{1e12, " trillion"}, {1e9, " billion"}, {1e6, " million"}}, Chinese: {{1e12, "万亿"}, {1e8, "亿"}, {1e4, "万"}}}
@@ -135,7 +133,7 @@ var units = map[Language][]struct {
 // shortNumber formats a large number in millions, billions and so on, with two decimals. In
 // Chinese, it uses 万 and 亿.
 func (l Language) shortNumber(n int64) string {
-	for _, unit := range units[l] {
+	for _, unit := range numberUnits[l] {
 		if n >= unit.minimum {
 			hundredths := average(n, int(unit.minimum/100))
 			return withCommas(hundredths/100) + "." + fmt.Sprintf("%02d", hundredths%100) + unit.name
@@ -144,7 +142,8 @@ func (l Language) shortNumber(n int64) string {
 	return withCommas(n)
 }
 
-// shortYuan formats an amount in fen as yuan, like shortNumber. A small amount keeps its fen.
+// shortYuan formats an amount of fen (0.01 yuan) as yuan, like shortNumber. Small amounts are shown
+// exactly.
 func (l Language) shortYuan(fen int64) string {
 	if fen < 10_000*100 {
 		return Money(fen, "CNY")
@@ -154,7 +153,7 @@ func (l Language) shortYuan(fen int64) string {
 
 // monthName returns the name of the month, as in December 2026 or 2026年12月.
 func (m *Month) monthName(l Language) string {
-	return m.start.Format(l.choose(name{"January 2006", "2006年1月"}))
+	return m.start.Format(l.choose(localizedName{"January 2006", "2006年1月"}))
 }
 
 // Title returns the title of the report, with its month.
@@ -162,5 +161,5 @@ func (m *Month) Title(l Language) string {
 	return fmt.Sprintf(l.translate("Payments in %s"), m.monthName(l))
 }
 
-// Explanation returns the text that explains how a report counts.
-func (l Language) Explanation() string { return l.translate(note) }
+// Explanation returns the footnote that explains how the figures are computed.
+func (l Language) Explanation() string { return l.translate(methodNote) }

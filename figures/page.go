@@ -11,22 +11,22 @@ import (
 )
 
 //go:embed page.html
-var pageText string
+var pageSource string
 
-// Style is the style sheet of the page. A server can send its hash in a policy that forbids all
-// other style sheets.
+// Style is the page's inline style sheet. A server can allow it by hash in a
+// Content-Security-Policy header.
 var Style = func() string {
-	_, rest, _ := strings.Cut(pageText, "<style>")
+	_, rest, _ := strings.Cut(pageSource, "<style>")
 	style, _, _ := strings.Cut(rest, "</style>")
 	return style
 }()
 
-var page = template.Must(template.New("page").Parse(pageText))
+var pageTemplate = template.Must(template.New("page").Parse(pageSource))
 
-// Chart is a bar chart with one bar for each closed day.
+// Chart is a bar chart with one bar per reported day.
 type Chart struct {
 	Title string
-	Most  string // value of the highest bar, as text
+	Most  string // formatted value of the highest bar
 	Width int
 	Bars  []Bar
 }
@@ -35,7 +35,7 @@ type Chart struct {
 type Bar struct {
 	X           int
 	Y, Height   float64
-	Label, Says string // the day of the month, and a tooltip with the value
+	Label, Says string // day of the month, and tooltip
 }
 
 const (
@@ -43,8 +43,8 @@ const (
 	barStep     = 20
 )
 
-// Charts returns a chart of the number of payments of each day, and one of the amounts. It leaves
-// out a chart if only one day is closed, or if all values are zero.
+// Charts returns the charts of daily payment counts and daily amounts. A chart is omitted if it
+// would have fewer than two days or only zeros.
 func (m *Month) Charts(l Language) (charts []Chart) {
 	for _, c := range []struct {
 		title       string
@@ -55,18 +55,18 @@ func (m *Month) Charts(l Language) (charts []Chart) {
 		{"Payments each day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
 		{"Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(average(n, 100)) }},
 	} {
-		var highest int64
+		var maxValue int64
 		for i := range m.Daily {
-			highest = max(highest, c.value(&m.Daily[i]))
+			maxValue = max(maxValue, c.value(&m.Daily[i]))
 		}
-		if highest == 0 || len(m.Daily) < 2 {
+		if maxValue == 0 || len(m.Daily) < 2 {
 			continue
 		}
-		chart := Chart{Title: l.translate(c.title), Most: c.formatShort(highest), Width: m.Days * barStep}
+		chart := Chart{Title: l.translate(c.title), Most: c.formatShort(maxValue), Width: m.Days * barStep}
 		for i := range m.Daily {
 			d := &m.Daily[i]
 			day, _ := strconv.Atoi(d.Date[8:])
-			height := float64(c.value(d)) / float64(highest) * chartHeight
+			height := float64(c.value(d)) / float64(maxValue) * chartHeight
 			chart.Bars = append(chart.Bars, Bar{(day - 1) * barStep, chartHeight - height, height, strconv.Itoa(day), d.Date + ": " + c.formatLong(c.value(d))})
 		}
 		charts = append(charts, chart)
@@ -94,51 +94,51 @@ func (m *Month) headlines(l Language) (list []headline) {
 	return list
 }
 
-// comparisonChart is a [Comparison] as bars that lie one below the other.
+// comparisonChart is a [Comparison] laid out as horizontal bars.
 type comparisonChart struct {
 	Title  string
 	Height int
 	Bars   []comparisonBar
 }
 
-// comparisonBar is one line in a chart. Y and Width are in the units of the chart's viewBox.
+// comparisonBar is one bar of a comparisonChart. Y and Width are in viewBox units.
 type comparisonBar struct {
 	Y           int
 	Width       float64
 	Name, Value string
-	Shade       int // bars of one rail have the same shade
+	Shade       int // alternates between rails (clearing networks)
 }
 
 const (
-	longestBar = 330
-	rowStep    = 18
-	shades     = 2
+	maxBarWidth = 330
+	rowHeight   = 18
+	shadeCount  = 2
 )
 
-// drawComparison returns the bars of a comparison, or nil if the comparison is nil.
+// drawComparison lays out c. It returns nil if c is nil.
 func drawComparison(c *Comparison, l Language, isShadedByRail bool) *comparisonChart {
 	if c == nil {
 		return nil
 	}
-	var highest int64
+	var maxValue int64
 	for _, line := range c.Lines {
-		highest = max(highest, line.Daily.Amount)
+		maxValue = max(maxValue, line.Daily.Amount)
 	}
-	chart, shade := &comparisonChart{Title: c.Title, Height: len(c.Lines) * rowStep}, 0
+	chart, shade := &comparisonChart{Title: c.Title, Height: len(c.Lines) * rowHeight}, 0
 	for i, line := range c.Lines {
 		if isShadedByRail && i > 0 && line.Of != c.Lines[i-1].Of {
-			shade = (shade + 1) % shades
+			shade = (shade + 1) % shadeCount
 		}
 		value := l.shortYuan(line.Daily.Amount)
 		if line.Change != nil {
 			value = l.format("%s (%s)", "%s（环比 %s）", value, percent(line.Change.Amount))
 		}
-		chart.Bars = append(chart.Bars, comparisonBar{i * rowStep, max(1, float64(line.Daily.Amount)/float64(highest)*longestBar), line.Name, value, shade})
+		chart.Bars = append(chart.Bars, comparisonBar{i * rowHeight, max(1, float64(line.Daily.Amount)/float64(maxValue)*maxBarWidth), line.Name, value, shade})
 	}
 	return chart
 }
 
-// DailyTable returns the payments of each closed day as a table, or nil if no day is closed.
+// DailyTable returns a table with one row per reported day, or nil if there are none.
 func (m *Month) DailyTable(l Language) *Table {
 	if len(m.Daily) == 0 {
 		return nil
@@ -150,25 +150,24 @@ func (m *Month) DailyTable(l Language) *Table {
 	return table
 }
 
-// pageTable is a table with the titles of the two columns below each of its groups.
+// pageTable is a Table plus the two subheadings that repeat under each column group.
 type pageTable struct {
 	Table
 	Columns []string
 }
 
-// WriteHTML writes the report as one page that needs no other files and can be printed. The page
-// shows the date of the argument now as the day on which the report was made.
+// WriteHTML writes the report as a self-contained, printable page dated now.
 func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
-	forPage := func(tables ...Table) (list []pageTable) {
+	pageTables := func(tables ...Table) (list []pageTable) {
 		for _, table := range tables {
 			list = append(list, pageTable{table, l.translateAll(numberColumns[:2])})
 		}
 		return list
 	}
-	return page.Execute(w, map[string]any{"Language": l.choose(name{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Text": l.translate,
+	return pageTemplate.Execute(w, map[string]any{"Language": l.choose(localizedName{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Text": l.translate,
 		"Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),
-		"RailTable": forPage(existing(m.RailTable(l))...), "RailChart": drawComparison(m.RailComparison(l), l, true),
-		"WalletTable": forPage(existing(m.WalletTable(l))...), "WalletChart": drawComparison(m.WalletComparison(l), l, false),
-		"Charts": m.Charts(l), "Tables": forPage(m.FurtherTables(l)...), "Known": forPage(existing(m.KnownTable(l))...),
-		"Remarks": forPage(existing(m.Remarks(l))...), "Note": l.Explanation()})
+		"RailTable": pageTables(nonNilTables(m.RailTable(l))...), "RailChart": drawComparison(m.RailComparison(l), l, true),
+		"WalletTable": pageTables(nonNilTables(m.WalletTable(l))...), "WalletChart": drawComparison(m.WalletComparison(l), l, false),
+		"Charts": m.Charts(l), "Tables": pageTables(m.FurtherTables(l)...), "Known": pageTables(nonNilTables(m.KnownTable(l))...),
+		"Remarks": pageTables(nonNilTables(m.Remarks(l))...), "Note": l.Explanation()})
 }

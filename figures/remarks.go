@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Remark is a remark about successive days of an institution, for example that they are missing.
+// Remark marks a range of an institution's days in a report, for example as missing or late. A day
+// is "closed" once the institution has submitted its figures.
 type Remark struct {
 	Institution string `json:"institution"`
 	From        string `json:"from"` // the first day, as 2026-12-03
@@ -14,15 +15,15 @@ type Remark struct {
 	Version     int    `json:"version,omitempty"`
 }
 
-// Join sorts remarks, and merges remarks about successive days.
+// Join sorts remarks and merges adjacent ranges.
 func Join(remarks []Remark) []Remark {
 	slices.SortFunc(remarks, func(a, b Remark) int {
 		return cmp.Or(cmp.Compare(a.Institution, b.Institution), cmp.Compare(a.From, b.From))
 	})
 	joined := []Remark{}
 	for _, r := range remarks {
-		if n := len(joined) - 1; n >= 0 && joined[n].Institution == r.Institution && joined[n].Version == r.Version && isNextDay(joined[n].To, r.From) {
-			joined[n].To = r.To
+		if last := len(joined) - 1; last >= 0 && joined[last].Institution == r.Institution && joined[last].Version == r.Version && isNextDay(joined[last].To, r.From) {
+			joined[last].To = r.To
 			continue
 		}
 		joined = append(joined, r)
@@ -49,11 +50,10 @@ func (m *Month) addRemarks(d *Day) {
 	}
 }
 
-// findMissing adds the days of the month that are over, but not closed, for each institution in
-// closed. [Report] calls it for all institutions that have closed a day of this month or of the
-// month before.
-func (m *Month) findMissing(closed map[string]map[string]bool, today string) {
-	for institution, days := range closed {
+// findMissing records as missing each day of the month before today that an institution has not
+// closed.
+func (m *Month) findMissing(closedByInstitution map[string]map[string]bool, today string) {
+	for institution, days := range closedByInstitution {
 		for day := range m.Days {
 			if date := m.start.AddDate(0, 0, day).Format(time.DateOnly); date < today && !days[date] {
 				m.Missing = append(m.Missing, Remark{Institution: institution, From: date, To: date})
@@ -63,31 +63,30 @@ func (m *Month) findMissing(closed map[string]map[string]bool, today string) {
 	m.Missing, m.Late, m.Corrected = Join(m.Missing), Join(m.Late), Join(m.Corrected)
 }
 
-// Expect adds institutions of the network that have closed no day of the month. All their days that
-// are over count as missing.
+// Expect marks all past days of the month as missing for any of the given institutions that closed
+// none.
 func (m *Month) Expect(institutions []string, now time.Time) {
-	closed := map[string]map[string]bool{}
+	closedByInstitution := map[string]map[string]bool{}
 	for _, name := range institutions {
-		closed[printable(name)] = map[string]bool{}
+		closedByInstitution[sanitizeName(name)] = map[string]bool{}
 	}
 	for _, list := range [][]Remark{m.Missing, m.Unread} {
 		for _, r := range list {
-			delete(closed, r.Institution)
+			delete(closedByInstitution, r.Institution)
 		}
 	}
 	for _, name := range m.Institutions {
-		delete(closed, name)
+		delete(closedByInstitution, name)
 	}
-	m.findMissing(closed, now.Format(time.DateOnly))
+	m.findMissing(closedByInstitution, now.Format(time.DateOnly))
 }
 
-// Sealed reports whether days of the month are closed, but the reader has no key to decrypt any of
-// them.
+// Sealed reports whether the month has closed days but none of them could be decrypted.
 func (m *Month) Sealed() bool {
 	return m.Closed == 0 && slices.ContainsFunc(m.Unread, func(r Remark) bool { return r.From <= m.Name+"-31" && r.To >= m.Name+"-01" })
 }
 
-// Differs records that a day does not match its institution's commitment in the ledger.
+// Differs records that a day does not match the hash that its institution published in the ledger.
 func (m *Month) Differs(d *Day) {
-	m.Uncommitted = Join(append(m.Uncommitted, Remark{Institution: printable(d.Institution), From: d.Date, To: d.Date}))
+	m.Uncommitted = Join(append(m.Uncommitted, Remark{Institution: sanitizeName(d.Institution), From: d.Date, To: d.Date}))
 }

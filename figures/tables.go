@@ -9,40 +9,39 @@ import (
 	"unicode"
 )
 
-// Table is a table of the report, as text.
+// Table is a formatted table of the report.
 type Table struct {
 	Title string
 	Head  []string
-	Texts int // number of columns with text; the others have numbers
+	Texts int // number of leading text columns; the rest are numeric
 	Rows  [][]string
-	// Groups are the headings above each two columns with numbers, if the table is [Table.Grouped].
+	// Groups are headings that each span two numeric columns. See [Table.Grouped].
 	Groups  []string
-	SumRows []int  // indexes of the rows that add up other rows
+	SumRows []int  // indexes of total and subtotal rows
 	Note    string // text below the table
 }
 
-// IsSum reports whether the row with this index adds up other rows.
+// IsSum reports whether a row is a total or subtotal.
 func (t Table) IsSum(row int) bool { return slices.Contains(t.SumRows, row) }
 
-// numberColumns has the titles of the columns with numbers. Each of columnGroups is the heading
-// above two of them.
+// numberColumns lists the numeric column titles. Each entry of columnGroups spans two of these
+// columns.
 var (
 	numberColumns = []string{"Payments", "Amount", "Daily payments", "Daily amount", "Change in daily payments", "Change in daily amount", "Payments since January", "Amount since January"}
 	columnGroups  = []string{"This month", "Daily average", "Change", "Since January"}
 )
 
-// Grouped reports whether the table has as many columns with numbers as numberColumns. If so, it
-// also gets the headings in Groups.
+// Grouped reports whether the table has the standard numeric columns, and so uses the headings in
+// Groups.
 func (t Table) Grouped() bool { return len(t.Head) == t.Texts+len(numberColumns) }
 
-// Tables returns the tables of the report that are not empty.
+// Tables returns the report's non-empty tables.
 func (m *Month) Tables(l Language) []Table {
-	return slices.Concat(existing(m.RailTable(l), m.WalletTable(l)), m.FurtherTables(l), existing(m.KnownTable(l)))
+	return slices.Concat(nonNilTables(m.RailTable(l), m.WalletTable(l)), m.FurtherTables(l), nonNilTables(m.KnownTable(l)))
 }
 
-// existing returns the tables that are not nil.
-func existing(list ...*Table) (tables []Table) {
-	for _, table := range list {
+func nonNilTables(candidates ...*Table) (tables []Table) {
+	for _, table := range candidates {
 		if table != nil {
 			tables = append(tables, *table)
 		}
@@ -50,11 +49,11 @@ func existing(list ...*Table) (tables []Table) {
 	return tables
 }
 
-// FurtherTables returns the tables of payments that follow the first chapter, except empty ones.
+// FurtherTables returns the non-empty payment tables other than RailTable and WalletTable.
 func (m *Month) FurtherTables(l Language) (tables []Table) {
 	var byInstitution []Line
 	for _, line := range m.By {
-		if line.Currency == "CNY" && len(m.Institutions) > 1 { // with one institution, this table would repeat the first
+		if line.Currency == "CNY" && len(m.Institutions) > 1 { // redundant for a single institution
 			byInstitution = append(byInstitution, line)
 		}
 	}
@@ -66,10 +65,10 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 	}{
 		{"All payments", nil, m.All, func(*Line) []string { return nil }},
 		{"By institution, CNY alone", []string{"Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
-		{"By rail", []string{"Rail"}, m.Rails, func(line *Line) []string { return []string{l.wordName(railNames, line.Of)} }},
-		{"By scene", []string{"Scene"}, m.Scenes, func(line *Line) []string { return []string{l.wordName(reportSceneNames, line.Of)} }},
+		{"By rail", []string{"Rail"}, m.Rails, func(line *Line) []string { return []string{l.displayName(railNames, line.Of)} }},
+		{"By scene", []string{"Scene"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(reportSceneNames, line.Of)} }},
 		{"Wallets across borders", []string{"Wallet", "Country or region"}, m.Wallets, func(line *Line) []string {
-			return []string{l.wordName(sceneNames, line.Of), l.countryName(line.Country)}
+			return []string{l.displayName(sceneNames, line.Of), l.countryName(line.Country)}
 		}},
 	} {
 		if len(t.lines) == 0 {
@@ -85,7 +84,7 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 	return tables
 }
 
-// formatDailyCount formats the average number of payments in a day. A number below 100 gets a
+// formatDailyCount formats the average daily payment count. Values below 100 are shown with one
 // decimal.
 func (line *Line) formatDailyCount() string {
 	if line.Daily.Count >= 100 || line.Days == 0 {
@@ -95,7 +94,7 @@ func (line *Line) formatDailyCount() string {
 	return fmt.Sprintf("%d.%d", tenths/10, tenths%10)
 }
 
-// shortDailyCount is formatDailyCount with units for large numbers, such as 万.
+// shortDailyCount is like formatDailyCount, but abbreviates large numbers.
 func (line *Line) shortDailyCount(l Language) string {
 	if line.Daily.Count < 100 {
 		return line.formatDailyCount()
@@ -103,7 +102,8 @@ func (line *Line) shortDailyCount(l Language) string {
 	return l.shortNumber(line.Daily.Count)
 }
 
-// numberCells returns the currency and the numbers of a line. The last two cells have the total.
+// numberCells returns the currency cell and the numeric cells of a line. The last two cells show
+// total.
 func (line *Line) numberCells(total Total) []string {
 	changes := []string{"–", "–"}
 	if line.Change != nil {
@@ -113,7 +113,7 @@ func (line *Line) numberCells(total Total) []string {
 		withCommas(total.Count), Money(total.Amount, line.Currency)}
 }
 
-// Remarks returns a table of all remarks about days. It returns nil if there are none.
+// Remarks returns a table of missing, late and otherwise irregular days, or nil if there are none.
 func (m *Month) Remarks(l Language) *Table {
 	table := &Table{Title: l.translate("Remarks"), Texts: 4, Head: []string{l.translate("Remark"), l.translate("Institution"), l.translate("From"), l.translate("To")}}
 	for _, group := range []struct {
@@ -134,40 +134,40 @@ func (m *Month) Remarks(l Language) *Table {
 	return table
 }
 
-// WriteCSV writes all tables, one below the other, into a CSV file that spreadsheets can open.
+// WriteCSV writes all tables in sequence as one CSV file for spreadsheets.
 func (m *Month) WriteCSV(w io.Writer, l Language) error {
-	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it, spreadsheets on Windows garble Chinese
+	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without a BOM, spreadsheets on Windows garble Chinese
 		return err
 	}
 	tables := m.Tables(l)
 	if remarks := m.Remarks(l); remarks != nil {
 		tables = append(tables, *remarks)
 	}
-	out := csv.NewWriter(w)
-	_ = out.Write([]string{m.Title(l)})
+	csvWriter := csv.NewWriter(w)
+	_ = csvWriter.Write([]string{m.Title(l)})
 	for _, t := range tables {
-		_ = out.Write([]string{""})
-		_ = out.Write([]string{t.Title})
-		_ = out.Write(t.Head)
+		_ = csvWriter.Write([]string{""})
+		_ = csvWriter.Write([]string{t.Title})
+		_ = csvWriter.Write(t.Head)
 		for _, row := range t.Rows {
 			for i, cell := range row {
 				if i < t.Texts {
 					row[i] = escapeFormula(cell)
 				} else {
-					row[i] = strings.ReplaceAll(cell, ",", "") // spreadsheets cannot add up numbers with commas
+					row[i] = strings.ReplaceAll(cell, ",", "") // so that spreadsheets parse it as a number
 				}
 			}
-			_ = out.Write(row)
+			_ = csvWriter.Write(row)
 		}
 		if t.Note != "" {
-			_ = out.Write([]string{t.Note})
+			_ = csvWriter.Write([]string{t.Note})
 		}
 	}
-	out.Flush()
-	return out.Error()
+	csvWriter.Flush()
+	return csvWriter.Error()
 }
 
-// escapeFormula changes the text of a cell, so that no spreadsheet evaluates it as a formula.
+// escapeFormula keeps spreadsheets from evaluating text as a formula.
 func escapeFormula(text string) string {
 	if strings.IndexAny(strings.TrimLeft(text, "'"), "=+-@＝＋－＠") == 0 {
 		return "'" + text
@@ -175,9 +175,9 @@ func escapeFormula(text string) string {
 	return text
 }
 
-// printable replaces some characters in a name: control characters of terminals, and characters
-// that change the direction or the lines of the text around the name.
-func printable(name string) string {
+// sanitizeName replaces control characters, bidi controls and line separators, which could corrupt
+// the surrounding output.
+func sanitizeName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
 			return unicode.ReplacementChar

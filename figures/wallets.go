@@ -8,23 +8,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// OtherWallet is the name under which payments count if their wallet is not known.
+// OtherWallet is the name under which unrecognized wallets are counted.
 const OtherWallet = otherWord
 
-// wallet describes a brand of wallets, such as K PLUS.
+// wallet describes a wallet brand, such as K PLUS.
 type wallet struct {
-	name
-	home      string // country of its users; empty if there are several
-	isForeign bool
+	localizedName
+	homeCountry string // empty if the wallet has no single home country
+	isForeign   bool
 }
 
-func foreignWallet(brand, home string) wallet { return wallet{name{brand, brand}, home, true} }
+func foreignWallet(brand, homeCountry string) wallet {
+	return wallet{localizedName{brand, brand}, homeCountry, true}
+}
 
-// wallets has the wallets that this version knows, by their names in the normal form of identifiers.
+// wallets lists the built-in wallets, keyed by normalized name.
 var wallets = map[string]wallet{
-	"ecny": {name: name{"e-CNY", "数字人民币"}}, "alipay": {name: name{"Alipay", "支付宝"}},
-	"wechatpay": {name: name{"WeChat Pay", "微信支付"}}, "unionpay": {name: name{"UnionPay app", "云闪付"}},
-	"octopus": {name{"Octopus", "八达通"}, "HK", true}, "mpay": {name{"MPay", "澳门通 MPay"}, "MO", true},
+	"ecny": {localizedName: localizedName{"e-CNY", "数字人民币"}}, "alipay": {localizedName: localizedName{"Alipay", "支付宝"}},
+	"wechatpay": {localizedName: localizedName{"WeChat Pay", "微信支付"}}, "unionpay": {localizedName: localizedName{"UnionPay app", "云闪付"}},
+	"octopus": {localizedName{"Octopus", "八达通"}, "HK", true}, "mpay": {localizedName{"MPay", "澳门通 MPay"}, "MO", true},
 	"paypal": foreignWallet("PayPal", ""), "grabpay": foreignWallet("GrabPay", ""),
 	"bocpay": foreignWallet("BoC Pay", "HK"), "alipayhk": foreignWallet("AlipayHK", "HK"),
 	"wechatpayhk": foreignWallet("WeChat Pay HK", "HK"), "payme": foreignWallet("PayMe", "HK"),
@@ -39,57 +41,58 @@ var wallets = map[string]wallet{
 	"hipay": foreignWallet("Hipay", "MN"),
 }
 
-// walletName returns the name of a wallet for readers.
-func (l Language) walletName(word string) string {
-	if w, isKnown := wallets[word]; isKnown {
-		return l.choose(w.name)
+// walletName returns the display name of a wallet.
+func (l Language) walletName(id string) string {
+	if w, ok := wallets[id]; ok {
+		return l.choose(w.localizedName)
 	}
-	if word == "" || word == OtherWallet {
-		return l.wordName(reportSceneNames, word)
+	if id == "" || id == OtherWallet {
+		return l.displayName(reportSceneNames, id)
 	}
-	return word
+	return id
 }
 
-// IsWalletName reports whether a text can be the name of a wallet in a report. A name has a letter,
-// and no characters but letters, digits, spaces and hyphens. So it is no phone number and no formula.
+// IsWalletName reports whether text is acceptable as a wallet name. A name consists of letters,
+// digits, spaces and hyphens, and contains at least one letter. This rules out phone numbers and
+// spreadsheet formulas.
 func IsWalletName(text string) bool {
 	isForbidden := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != ' ' && r != '-' }
 	return len(text) <= risk.MaxInstitutionNameBytes && strings.ContainsFunc(text, unicode.IsLetter) &&
 		!strings.ContainsFunc(text, isForbidden) && text[0] != '-' && text[0] != ' '
 }
 
-// HasWallets reports whether a figure of the day names a wallet. Such a day needs protocol
-// [risk.FirstProtocolWithWalletNames]; see [Day.Commits].
+// HasWallets reports whether any of the day's figures specifies a wallet. Such a day requires
+// protocol [risk.FirstProtocolWithWalletNames]; see [Day.Commits].
 func (d *Day) HasWallets() bool {
 	return slices.ContainsFunc(d.Figures, func(f Figure) bool { return f.Wallet != "" })
 }
 
-// WithoutWallets returns a copy of the day in which no figure names a wallet.
+// WithoutWallets returns a copy of the day with all wallet names removed.
 func (d *Day) WithoutWallets() *Day {
-	plain := *d
-	plain.Figures = RenameWallets(d.Figures, func(string) string { return "" })
-	return &plain
+	stripped := *d
+	stripped.Figures = RenameWallets(d.Figures, func(string) string { return "" })
+	return &stripped
 }
 
-// RenameWallets returns figures in which each wallet has the name that rename returns. Figures that
-// then have the same words are added up.
-func RenameWallets(list []Figure, rename func(wallet string) string) []Figure {
-	list = slices.Clone(list)
-	for i := range list {
-		if f := &list[i]; f.Wallet != "" {
+// RenameWallets returns a copy of figures with rename applied to each wallet name. Figures that
+// become indistinguishable are merged.
+func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure {
+	figures = slices.Clone(figures)
+	for i := range figures {
+		if f := &figures[i]; f.Wallet != "" {
 			f.Wallet = rename(f.Wallet)
 		}
 	}
-	return Merge(list)
+	return Merge(figures)
 }
 
-// Merge sorts figures, and adds up the figures that have the same words. It reuses the slice.
-func Merge(list []Figure) []Figure {
-	slices.SortFunc(list, func(a, b Figure) int { return a.compare(&b.Words) })
-	merged := list[:0]
-	for _, f := range list {
-		if n := len(merged) - 1; n >= 0 && merged[n].Words == f.Words {
-			merged[n].Count, merged[n].Amount = addCapped(merged[n].Count, f.Count), addCapped(merged[n].Amount, f.Amount)
+// Merge sorts figures and sums the figures with equal [Words]. It modifies the slice in place.
+func Merge(figures []Figure) []Figure {
+	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) })
+	merged := figures[:0]
+	for _, f := range figures {
+		if last := len(merged) - 1; last >= 0 && merged[last].Words == f.Words {
+			merged[last].Count, merged[last].Amount = addCapped(merged[last].Count, f.Count), addCapped(merged[last].Amount, f.Amount)
 			continue
 		}
 		merged = append(merged, f)

@@ -1,5 +1,5 @@
-// Package workbook writes the report of a month as a workbook (.xlsx), with a sheet for each table.
-// It is apart from package figures, so that nodes and clients do not link the library for workbooks.
+// Package workbook writes a monthly report as an .xlsx workbook, with one sheet per table. It is
+// separate from package figures so that nodes and clients need not link the spreadsheet library.
 package workbook
 
 import (
@@ -20,36 +20,36 @@ import (
 const MediaType = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 
 const (
-	// headRow is the row with the titles of the columns. The title of the table is above it.
-	headRow = 2
-	// maxDigits is the number of digits that spreadsheets keep of a number.
+	// headerRow is the row of the column titles. The table's title is in the row above.
+	headerRow = 2
+	// maxDigits is the precision of numbers in spreadsheets.
 	maxDigits = 15
-	// maxColumnWidth is the width of the widest column, in Latin letters.
+	// maxColumnWidth is the maximum column width, in Latin letters.
 	maxColumnWidth = 60
-	// boldFactor makes room for bold digits. A spreadsheet shows ### if a number does not fit.
-	boldFactor = 1.35
-	a4Paper    = 9 // the format's number for A4
+	// boldFactor widens columns for bold digits. A spreadsheet shows ### if a number does not fit.
+	boldFactor  = 1.35
+	paperSizeA4 = 9 // paper size code in the .xlsx format
 )
 
-// look is the style of a cell.
-type look struct {
-	format              string // format of a number; empty for a text
-	isBold, isShaded    bool
-	isRight, isWrapping bool
+type cellStyle struct {
+	format               string // number format; empty for text
+	isBold, isShaded     bool
+	alignRight, wrapText bool
 }
 
-// writer fills a workbook. It collects errors, so its methods return none.
+// writer builds a workbook. Its methods store the first error in err instead of returning it.
 type writer struct {
-	file   *excelize.File
-	styles map[look]int
-	sheets int
-	err    error
+	file       *excelize.File
+	styles     map[cellStyle]int
+	sheetCount int
+	err        error
 }
 
-// Write writes the report of a month as a workbook. Numbers are numbers, and texts are never
-// formulas. A number of more than 15 digits is written as a text, because spreadsheets would round it.
+// Write writes a monthly report as a workbook. Numbers become numeric cells, and text is never
+// interpreted as a formula. Numbers with more than 15 digits are written as text, because
+// spreadsheets would round them.
 func Write(out io.Writer, m *figures.Month, l figures.Language) error {
-	w := &writer{file: excelize.NewFile(), styles: map[look]int{}}
+	w := &writer{file: excelize.NewFile(), styles: map[cellStyle]int{}}
 	title := m.Title(l)
 	if table := m.RailTable(l); table != nil {
 		w.addTable(title, table)
@@ -73,88 +73,86 @@ func Write(out io.Writer, m *figures.Month, l figures.Language) error {
 	}
 	w.addSummary(m, l)
 	if w.err == nil {
-		w.record(w.file.Write(out))
+		w.recordErr(w.file.Write(out))
 	}
 	return errors.Join(w.err, w.file.Close())
 }
 
-// record keeps the first error.
-func (w *writer) record(err error) {
+func (w *writer) recordErr(err error) {
 	if w.err == nil {
 		w.err = err
 	}
 }
 
-// addSheet adds a sheet that is printed on the width of one page.
+// addSheet adds a sheet that is scaled to the page width when printed.
 func (w *writer) addSheet(name string) {
-	if w.sheets++; w.sheets == 1 {
-		w.record(w.file.SetSheetName(w.file.GetSheetName(0), name))
+	if w.sheetCount++; w.sheetCount == 1 {
+		w.recordErr(w.file.SetSheetName(w.file.GetSheetName(0), name))
 	} else {
 		_, err := w.file.NewSheet(name)
-		w.record(err)
+		w.recordErr(err)
 	}
-	w.record(w.file.SetSheetProps(name, &excelize.SheetPropsOptions{FitToPage: new(true)}))
-	w.record(w.file.SetPageLayout(name, &excelize.PageLayoutOptions{Size: new(a4Paper), Orientation: new("landscape"), FitToWidth: new(1), FitToHeight: new(0)}))
+	w.recordErr(w.file.SetSheetProps(name, &excelize.SheetPropsOptions{FitToPage: new(true)}))
+	w.recordErr(w.file.SetPageLayout(name, &excelize.PageLayoutOptions{Size: new(paperSizeA4), Orientation: new("landscape"), FitToWidth: new(1), FitToHeight: new(0)}))
 }
 
-// columnName returns the letter of a column. The first column has the index 0. No table has more
-// than 26 columns.
+// columnName returns the letter for a zero-based column index. No table has more than 26 columns.
 func columnName(column int) string { return string(rune('A' + column)) }
 
 func cellName(column, row int) string { return columnName(column) + strconv.Itoa(row) }
 
-// cellRange returns the reference to a part of a column, for a chart.
+// cellRange returns an absolute reference to a range of cells in one column.
 func cellRange(sheet string, column, firstRow, rows int) string {
 	return fmt.Sprintf("'%s'!$%s$%d:$%[2]s$%[4]d", sheet, columnName(column), firstRow, firstRow+rows-1)
 }
 
-func (w *writer) setLook(sheet, cell string, l look) {
-	id, exists := w.styles[l]
+func (w *writer) setStyle(sheet, cell string, cs cellStyle) {
+	id, exists := w.styles[cs]
 	if !exists {
-		style := &excelize.Style{Font: &excelize.Font{Bold: l.isBold, Size: 11}, Alignment: &excelize.Alignment{WrapText: l.isWrapping, Vertical: "top"}}
-		if l.format != "" {
-			style.CustomNumFmt = &l.format
+		style := &excelize.Style{Font: &excelize.Font{Bold: cs.isBold, Size: 11}, Alignment: &excelize.Alignment{WrapText: cs.wrapText, Vertical: "top"}}
+		if cs.format != "" {
+			style.CustomNumFmt = &cs.format
 		}
-		if l.isRight {
+		if cs.alignRight {
 			style.Alignment.Horizontal = "right"
 		}
-		if l.isShaded {
+		if cs.isShaded {
 			style.Fill = excelize.Fill{Type: "pattern", Pattern: 1, Color: []string{"E8EDF2"}}
 		}
 		var err error
 		id, err = w.file.NewStyle(style)
-		w.record(err)
-		w.styles[l] = id
+		w.recordErr(err)
+		w.styles[cs] = id
 	}
-	w.record(w.file.SetCellStyle(sheet, cell, cell, id))
+	w.recordErr(w.file.SetCellStyle(sheet, cell, cell, id))
 }
 
-func (w *writer) setText(sheet, cell, text string, l look) {
-	w.record(w.file.SetCellStr(sheet, cell, text))
-	w.setLook(sheet, cell, l)
+func (w *writer) setText(sheet, cell, text string, style cellStyle) {
+	w.recordErr(w.file.SetCellStr(sheet, cell, text))
+	w.setStyle(sheet, cell, style)
 }
 
-// setNumber writes a cell of a table, such as 1,234.50 or +3.1%, as a number with the same format. A
-// cell that is no number, such as –, stays a text.
-func (w *writer) setNumber(sheet, cell, text string, l look) {
-	l.isRight = true
+// setNumber writes a formatted value, such as 1,234.50 or +3.1%, as a numeric cell with the same
+// format. Non-numeric values are written as text.
+func (w *writer) setNumber(sheet, cell, text string, style cellStyle) {
+	style.alignRight = true
 	digits, isPercent := strings.CutSuffix(strings.ReplaceAll(text, ",", ""), "%")
 	whole, fraction, _ := strings.Cut(digits, ".")
 	value, err := strconv.ParseFloat(digits, 64)
 	if err != nil || len(whole)+len(fraction) > maxDigits {
-		w.setText(sheet, cell, text, l)
+		w.setText(sheet, cell, text, style)
 		return
 	}
 	decimals := len(fraction)
-	l.format = strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
+	style.format = strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
 	if isPercent {
-		value, decimals, l.format = value/100, decimals+2, "+0.0%;-0.0%"
+		value, decimals, style.format = value/100, decimals+2, "+0.0%;-0.0%"
 	}
-	w.record(w.file.SetCellFloat(sheet, cell, value, decimals, 64))
-	w.setLook(sheet, cell, l)
+	w.recordErr(w.file.SetCellFloat(sheet, cell, value, decimals, 64))
+	w.setStyle(sheet, cell, style)
 }
 
-// displayWidth returns the width of a text in Latin letters. A Chinese character is as wide as two.
+// displayWidth returns the width of text in Latin letters. A Chinese character counts as two.
 func displayWidth(text string) (n int) {
 	for _, r := range text {
 		if n++; width.LookupRune(r).Kind() == width.EastAsianWide || width.LookupRune(r).Kind() == width.EastAsianFullwidth {
@@ -164,28 +162,28 @@ func displayWidth(text string) (n int) {
 	return n
 }
 
-// addTable adds a sheet with a table. The sheet has the name of the table.
+// addTable adds a table on a new sheet named after it.
 func (w *writer) addTable(reportTitle string, t *figures.Table) {
 	sheet := t.Title
 	w.addSheet(sheet)
-	w.setText(sheet, "A1", reportTitle+" · "+t.Title, look{isBold: true})
+	w.setText(sheet, "A1", reportTitle+" · "+t.Title, cellStyle{isBold: true})
 	for column, head := range t.Head {
-		w.setText(sheet, cellName(column, headRow), head, look{isBold: true, isShaded: true, isRight: column >= t.Texts})
-		widest := displayWidth(head)
+		w.setText(sheet, cellName(column, headerRow), head, cellStyle{isBold: true, isShaded: true, alignRight: column >= t.Texts})
+		maxWidth := displayWidth(head)
 		for row, cells := range t.Rows {
-			set := w.setNumber
+			setCell := w.setNumber
 			if column < t.Texts {
-				set = w.setText
+				setCell = w.setText
 			}
-			set(sheet, cellName(column, headRow+1+row), cells[column], look{isBold: t.IsSum(row), isShaded: t.IsSum(row)})
-			widest = max(widest, displayWidth(cells[column]))
+			setCell(sheet, cellName(column, headerRow+1+row), cells[column], cellStyle{isBold: t.IsSum(row), isShaded: t.IsSum(row)})
+			maxWidth = max(maxWidth, displayWidth(cells[column]))
 		}
-		w.record(w.file.SetColWidth(sheet, columnName(column), columnName(column), min(float64(widest)*boldFactor+2, maxColumnWidth)))
+		w.recordErr(w.file.SetColWidth(sheet, columnName(column), columnName(column), min(float64(maxWidth)*boldFactor+2, maxColumnWidth)))
 	}
 	if t.Note != "" {
-		w.setText(sheet, cellName(0, headRow+len(t.Rows)+2), t.Note, look{})
+		w.setText(sheet, cellName(0, headerRow+len(t.Rows)+2), t.Note, cellStyle{})
 	}
-	w.record(w.file.SetPanes(sheet, &excelize.Panes{Freeze: true, YSplit: headRow, TopLeftCell: cellName(0, headRow+1), ActivePane: "bottomLeft"}))
+	w.recordErr(w.file.SetPanes(sheet, &excelize.Panes{Freeze: true, YSplit: headerRow, TopLeftCell: cellName(0, headerRow+1), ActivePane: "bottomLeft"}))
 }
 
 func newChart(kind excelize.ChartType, title, names, values string) *excelize.Chart {
@@ -197,41 +195,42 @@ func newChart(kind excelize.ChartType, title, names, values string) *excelize.Ch
 		Dimension: excelize.ChartDimension{Width: 720, Height: 300}}
 }
 
-// addChart adds a chart to a sheet. The sheet is then printed on one page, so that no chart is cut.
+// addChart adds a chart to a sheet. It scales the sheet to one printed page, so that no chart is
+// split.
 func (w *writer) addChart(sheet, cell string, chart *excelize.Chart) {
-	w.record(w.file.AddChart(sheet, cell, chart))
-	w.record(w.file.SetPageLayout(sheet, &excelize.PageLayoutOptions{FitToHeight: new(1)}))
+	w.recordErr(w.file.AddChart(sheet, cell, chart))
+	w.recordErr(w.file.SetPageLayout(sheet, &excelize.PageLayoutOptions{FitToHeight: new(1)}))
 }
 
-// addComparison adds a chart below a table, with the numbers that it shows. The chart cannot use the
-// rows of the table, because sums and other currencies are among them.
+// addComparison adds a chart below a table, along with a copy of the charted values. The chart
+// cannot refer to the table's rows, because they include totals and other currencies.
 func (w *writer) addComparison(t *figures.Table, c *figures.Comparison) {
 	if c == nil {
 		return
 	}
 	const valueColumn = 4
-	sheet, first := t.Title, headRow+len(t.Rows)+5
-	w.setText(sheet, cellName(0, first-1), c.Title, look{isBold: true})
+	sheet, firstRow := t.Title, headerRow+len(t.Rows)+5
+	w.setText(sheet, cellName(0, firstRow-1), c.Title, cellStyle{isBold: true})
 	for i, line := range c.Lines {
-		w.setText(sheet, cellName(0, first+i), line.Name, look{})
-		w.setNumber(sheet, cellName(valueColumn, first+i), figures.Money(line.Daily.Amount, "CNY"), look{})
+		w.setText(sheet, cellName(0, firstRow+i), line.Name, cellStyle{})
+		w.setNumber(sheet, cellName(valueColumn, firstRow+i), figures.Money(line.Daily.Amount, "CNY"), cellStyle{})
 	}
-	chart := newChart(excelize.Bar, c.Title, cellRange(sheet, 0, first, len(c.Lines)), cellRange(sheet, valueColumn, first, len(c.Lines)))
+	chart := newChart(excelize.Bar, c.Title, cellRange(sheet, 0, firstRow, len(c.Lines)), cellRange(sheet, valueColumn, firstRow, len(c.Lines)))
 	chart.XAxis.ReverseOrder, chart.Dimension.Height = true, uint(120+22*len(c.Lines))
-	w.addChart(sheet, cellName(valueColumn+1, first-1), chart)
+	w.addChart(sheet, cellName(valueColumn+1, firstRow-1), chart)
 }
 
-// addDailyCharts adds a chart for each column with numbers, beside the table of days.
+// addDailyCharts adds one chart per numeric column, next to the table of days.
 func (w *writer) addDailyCharts(t *figures.Table) {
 	const rowsPerChart = 18
 	for column := t.Texts; column < len(t.Head); column++ {
-		chart := newChart(excelize.Col, t.Head[column], cellRange(t.Title, 0, headRow+1, len(t.Rows)), cellRange(t.Title, column, headRow+1, len(t.Rows)))
-		chart.XAxis.NumFmt.CustomNumFmt = "m-d" // some spreadsheets read the texts as dates
-		w.addChart(t.Title, cellName(len(t.Head)+1, headRow+1+(column-t.Texts)*rowsPerChart), chart)
+		chart := newChart(excelize.Col, t.Head[column], cellRange(t.Title, 0, headerRow+1, len(t.Rows)), cellRange(t.Title, column, headerRow+1, len(t.Rows)))
+		chart.XAxis.NumFmt.CustomNumFmt = "m-d" // some spreadsheets parse the labels as dates
+		w.addChart(t.Title, cellName(len(t.Head)+1, headerRow+1+(column-t.Texts)*rowsPerChart), chart)
 	}
 }
 
-// addSummary adds a sheet with the sentences of the report, and with the way in which it counts.
+// addSummary adds a sheet with the report's prose summary and methodology note.
 func (w *writer) addSummary(m *figures.Month, l figures.Language) {
 	const textWidth, lineHeight, maxRowHeight = 120, 16, 400
 	sheet, s := "Summary", m.Summary(l)
@@ -239,11 +238,11 @@ func (w *writer) addSummary(m *figures.Month, l figures.Language) {
 		sheet = "概述"
 	}
 	w.addSheet(sheet)
-	w.record(w.file.SetColWidth(sheet, "A", "A", textWidth))
-	w.setText(sheet, "A1", m.Title(l), look{isBold: true})
+	w.recordErr(w.file.SetColWidth(sheet, "A", "A", textWidth))
+	w.setText(sheet, "A1", m.Title(l), cellStyle{isBold: true})
 	paragraphs := slices.Concat([]string{s.Overview}, s.Rails, []string{s.Wallets, l.Explanation()})
 	for i, text := range slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }) {
-		w.setText(sheet, cellName(0, headRow+i), text, look{isWrapping: true})
-		w.record(w.file.SetRowHeight(sheet, headRow+i, float64(min((displayWidth(text)/textWidth+2)*lineHeight, maxRowHeight))))
+		w.setText(sheet, cellName(0, headerRow+i), text, cellStyle{wrapText: true})
+		w.recordErr(w.file.SetRowHeight(sheet, headerRow+i, float64(min((displayWidth(text)/textWidth+2)*lineHeight, maxRowHeight))))
 	}
 }
