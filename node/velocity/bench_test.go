@@ -11,20 +11,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// checkPayments checks payments between random accounts. The clock advances evenly, by duration in total.
+// checkPayments checks count payments between random accounts, spread evenly over duration.
 func checkPayments(b *testing.B, node *testNode, random *rand.Rand, subjects, count int, duration time.Duration) {
 	q, v := &check.Query{Payment: risk.Payment{Currency: "CNY", Phase: risk.PhaseIn}}, &risk.Verdict{}
-	asked := make([]risk.Asked, 2)
+	tokens := make([]risk.Asked, 2)
 	for i, role := range []risk.Role{risk.RolePayer, risk.RolePayee} {
-		asked[i].Kind = risk.KindAccount
-		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindAccount, Role: role, Asked: asked[i : i+1]})
+		tokens[i].Kind = risk.KindAccount
+		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindAccount, Role: role, Asked: tokens[i : i+1]})
 	}
 	id := make([]byte, 8)
 	for range count {
 		binary.LittleEndian.PutUint64(id, random.Uint64())
 		q.Payment.TransactionID, q.Payment.Amount = string(id), 100+random.Int64N(1_000_000)
-		for i := range asked {
-			binary.BigEndian.PutUint64(asked[i].Token[:], (1+random.Uint64N(uint64(subjects)))*0x9e3779b97f4a7c15)
+		for i := range tokens {
+			binary.BigEndian.PutUint64(tokens[i].Token[:], (1+random.Uint64N(uint64(subjects)))*0x9e3779b97f4a7c15)
 		}
 		if err := node.checker.Check(q, v); err != nil {
 			b.Fatal(err)
@@ -33,19 +33,19 @@ func checkPayments(b *testing.B, node *testNode, random *rand.Rand, subjects, co
 	}
 }
 
-// BenchmarkStart measures the start of a node with many remembered subjects: Open, which delays the
-// first check, and Load, which runs beside the checks.
+// BenchmarkStart measures startup with many saved counters. Open delays the first check, whereas
+// Load runs concurrently with checks.
 func BenchmarkStart(b *testing.B) {
 	for _, subjects := range []int{32_768, 2_000_000} {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node := newTestNode(b, subjects)
 			checkPayments(b, node, rand.New(rand.NewPCG(1, 1)), subjects, 3*subjects, 20*24*time.Hour)
 			node.log.Save()
-			for range passSaves {
+			for range savesPerPass {
 				node.log.Save()
 			}
 			node.checker = nil
-			open, read := time.Duration(0), time.Duration(0)
+			openTime, loadTime := time.Duration(0), time.Duration(0)
 			for b.Loop() {
 				start := time.Now()
 				dynamics := check.NewDynamics(subjects)
@@ -53,26 +53,26 @@ func BenchmarkStart(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				open += time.Since(start)
+				openTime += time.Since(start)
 				start = time.Now()
 				l.Load(b.Context())
-				read += time.Since(start)
+				loadTime += time.Since(start)
 			}
-			b.ReportMetric(open.Seconds()*1000/float64(b.N), "open-ms")
-			b.ReportMetric(read.Seconds()*1000/float64(b.N), "read-ms")
+			b.ReportMetric(openTime.Seconds()*1000/float64(b.N), "open-ms")
+			b.ReportMetric(loadTime.Seconds()*1000/float64(b.N), "read-ms")
 			b.ReportMetric(float64(node.log.size)/float64(subjects), "B/subject")
 		})
 	}
 }
 
-// BenchmarkMinute measures how much a node writes in a minute with 1,000 payments a second, after
-// it has run for a while.
+// BenchmarkMinute measures the bytes written per minute in steady state, at 1,000 payments a
+// second.
 func BenchmarkMinute(b *testing.B) {
 	for _, subjects := range []int{32_768, 2_000_000} {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node, random := newTestNode(b, subjects), rand.New(rand.NewPCG(1, 1))
 			checkPayments(b, node, random, subjects, 3*subjects, 20*24*time.Hour)
-			for range passSaves + 1 {
+			for range savesPerPass + 1 {
 				node.log.Save()
 			}
 			written := int64(0)

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	magic     = "rnveloc"
-	version   = 1
-	headBytes = 48
-	pageBytes = 4096
+	magic      = "rnveloc"
+	version    = 1
+	headerSize = 48
+	pageSize   = 4096
 )
 
 var (
@@ -20,92 +20,91 @@ var (
 	byteOrder  = binary.LittleEndian
 )
 
-// block is the decoded head of a block.
+// block is a decoded block header. See doc.go for the file format.
 type block struct {
-	origin      uint64
-	file, page  uint32
-	writtenAt   int64 // Unix milliseconds
-	length      uint32
-	sum         uint32 // checksum of the data
-	hasPayments bool
+	origin           uint64
+	fileNumber, page uint32
+	writtenAt        int64 // Unix milliseconds
+	length           uint32
+	checksum         uint32 // of the data
+	hasPayments      bool
 }
 
-// completeBlock fills in the head in front of the data, and pads the block with zeros to a multiple
-// of pageBytes.
-func completeBlock(buf []byte, origin uint64, file, page uint32, writtenAt int64) []byte {
-	head, data := buf[:headBytes], buf[headBytes:]
-	copy(head, magic)
-	head[len(magic)] = version
-	byteOrder.PutUint64(head[8:], origin)
-	byteOrder.PutUint32(head[16:], file)
-	byteOrder.PutUint32(head[20:], page)
-	byteOrder.PutUint64(head[24:], uint64(writtenAt))
-	byteOrder.PutUint32(head[32:], uint32(len(data)))
-	byteOrder.PutUint32(head[36:], 0)
+// finishBlock fills in the header at the start of buf, and pads buf with zeros to a multiple of
+// pageSize.
+func finishBlock(buf []byte, origin uint64, fileNumber, page uint32, writtenAt int64) []byte {
+	header, data := buf[:headerSize], buf[headerSize:]
+	copy(header, magic)
+	header[len(magic)] = version
+	byteOrder.PutUint64(header[8:], origin)
+	byteOrder.PutUint32(header[16:], fileNumber)
+	byteOrder.PutUint32(header[20:], page)
+	byteOrder.PutUint64(header[24:], uint64(writtenAt))
+	byteOrder.PutUint32(header[32:], uint32(len(data)))
+	byteOrder.PutUint32(header[36:], 0)
 	if check.IsOfPayments(data) {
-		byteOrder.PutUint32(head[36:], 1)
+		byteOrder.PutUint32(header[36:], 1)
 	}
-	byteOrder.PutUint32(head[40:], crc32.Checksum(data, castagnoli))
-	byteOrder.PutUint32(head[44:], crc32.Checksum(head[:44], castagnoli))
-	return append(buf, make([]byte, pages(len(buf))*pageBytes-len(buf))...)
+	byteOrder.PutUint32(header[40:], crc32.Checksum(data, castagnoli))
+	byteOrder.PutUint32(header[44:], crc32.Checksum(header[:44], castagnoli))
+	return append(buf, make([]byte, pageCount(len(buf))*pageSize-len(buf))...)
 }
 
-// pages returns the number of pages that n bytes take.
-func pages(n int) int { return (n + pageBytes - 1) / pageBytes }
+// pageCount returns the number of pages needed for n bytes.
+func pageCount(n int) int { return (n + pageSize - 1) / pageSize }
 
-// readHead decodes the head of a block. If isSound is false, the head is damaged, or a newer
-// version of the program wrote it. isNewer distinguishes the two cases.
-func readHead(head []byte) (b block, isSound, isNewer bool) {
-	if string(head[:len(magic)]) != magic || byteOrder.Uint32(head[44:]) != crc32.Checksum(head[:44], castagnoli) {
+// parseHeader decodes a block header. ok is false if the header is damaged or was written by a
+// newer release. isNewer distinguishes the two cases.
+func parseHeader(header []byte) (b block, ok, isNewer bool) {
+	if string(header[:len(magic)]) != magic || byteOrder.Uint32(header[44:]) != crc32.Checksum(header[:44], castagnoli) {
 		return b, false, false
 	}
-	if head[len(magic)] != version {
+	if header[len(magic)] != version {
 		return b, false, true
 	}
-	b = block{origin: byteOrder.Uint64(head[8:]), file: byteOrder.Uint32(head[16:]), page: byteOrder.Uint32(head[20:]), writtenAt: int64(byteOrder.Uint64(head[24:])),
-		length: byteOrder.Uint32(head[32:]), hasPayments: byteOrder.Uint32(head[36:]) == 1, sum: byteOrder.Uint32(head[40:])}
+	b = block{origin: byteOrder.Uint64(header[8:]), fileNumber: byteOrder.Uint32(header[16:]), page: byteOrder.Uint32(header[20:]), writtenAt: int64(byteOrder.Uint64(header[24:])),
+		length: byteOrder.Uint32(header[32:]), hasPayments: byteOrder.Uint32(header[36:]) == 1, checksum: byteOrder.Uint32(header[40:])}
 	return b, b.length <= check.MaxPortion, false
 }
 
-// losses counts the pages of 4,096 bytes that cannot be used, by reason.
-type losses struct{ damaged, foreign, newer int }
+// skippedPages counts unusable pages, by reason.
+type skippedPages struct{ damaged, foreign, newer int }
 
-// findBlocks returns the blocks of a file that have an intact head and belong to this node, the
+// findBlocks returns the blocks in a file that have an intact header and were written by this node,
 // oldest first.
-func findBlocks(reader io.ReaderAt, size int64, origin uint64, file uint32, skipped *losses) (found []block) {
-	head := make([]byte, headBytes)
-	for page := uint32(0); int64(page)*pageBytes < size; {
-		if _, err := reader.ReadAt(head, int64(page)*pageBytes); err != nil {
-			clear(head) // the file ends here, or the disk failed
+func findBlocks(reader io.ReaderAt, size int64, origin uint64, fileNumber uint32, skipped *skippedPages) (blocks []block) {
+	header := make([]byte, headerSize)
+	for page := uint32(0); int64(page)*pageSize < size; {
+		if _, err := reader.ReadAt(header, int64(page)*pageSize); err != nil {
+			clear(header) // treat a read error as damage
 		}
-		b, isSound, isNewer := readHead(head)
+		b, ok, isNewer := parseHeader(header)
 		if isNewer {
-			skipped.newer += pages(int(size)) - int(page)
+			skipped.newer += pageCount(int(size)) - int(page)
 			break
 		}
-		if !isSound || b.file != file || b.page != page {
+		if !ok || b.fileNumber != fileNumber || b.page != page {
 			skipped.damaged++
 			page++
 			continue
 		}
 		if b.origin == origin {
-			found = append(found, b)
+			blocks = append(blocks, b)
 		} else {
-			skipped.foreign += b.pages()
+			skipped.foreign += b.pageCount()
 		}
-		page += uint32(b.pages())
+		page += uint32(b.pageCount())
 	}
-	return found
+	return blocks
 }
 
-// pages returns the number of pages that the block takes.
-func (b block) pages() int { return pages(headBytes + int(b.length)) }
+// pageCount returns the number of pages that the block occupies.
+func (b block) pageCount() int { return pageCount(headerSize + int(b.length)) }
 
-// read returns the data of a block, or nil if it is damaged. The data is in the buffer, so the next
-// read overwrites it.
+// read reads the block's data into buffer and returns it. It returns nil if the data is damaged.
 func (b block) read(file io.ReaderAt, buffer []byte) []byte {
 	data := buffer[:b.length]
-	if _, err := file.ReadAt(data, int64(b.page)*pageBytes+headBytes); err != nil || crc32.Checksum(data, castagnoli) != b.sum {
+	if _, err := file.ReadAt(data, int64(b.page)*pageSize+headerSize); err != nil || crc32.Checksum(data, castagnoli) != b.checksum {
 		return nil
 	}
 	return data

@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/fault"
 )
 
-const crashDir = "RISKNET_VELOCITY_CRASH_DIR"
+const crashDirEnv = "RISKNET_VELOCITY_CRASH_DIR"
 
-// After a process was killed at any step of a save, the next process finds all payments that were
-// saved before, each once. Only programs that are built with the tag faults have crash points:
+// If the process is killed at any step of a save, the next process must restore every previously
+// saved payment exactly once. Crash points exist only with the faults build tag:
 //
 //	go test -tags faults ./node/velocity
 func TestAKillAtAnyStepLosesNoSavedPayment(t *testing.T) {
@@ -28,16 +28,16 @@ func TestAKillAtAnyStepLosesNoSavedPayment(t *testing.T) {
 				node.checkPayment(1, 0)
 				node.log.Save()
 				child := exec.Command(os.Args[0], "-test.run=^TestProcessStartedByKillTest$")
-				child.Env = append(os.Environ(), crashDir+"="+node.dir, fmt.Sprintf("%s=%s@%d", "RISKNET_CRASH_AT", point, occurrence))
+				child.Env = append(os.Environ(), crashDirEnv+"="+node.dir, fmt.Sprintf("%s=%s@%d", "RISKNET_CRASH_AT", point, occurrence))
 				var stdout, stderr bytes.Buffer
 				child.Stdout, child.Stderr = &stdout, &stderr
 				if err := child.Run(); err == nil || !strings.Contains(stderr.String(), "crash point hit: "+point) {
 					t.Fatalf("%v: %s%s", err, stdout.String(), stderr.String())
 				}
-				saved := int64(strings.Count(stdout.String(), "saved"))
+				saveCount := int64(strings.Count(stdout.String(), "saved"))
 				node.restart()
-				if hour, _ := node.checkPayment(1, 0); hour < saved || hour > saved+1 {
-					t.Errorf("%d payments are back after %d saves", hour, saved)
+				if count, _ := node.checkPayment(1, 0); count < saveCount || count > saveCount+1 {
+					t.Errorf("restored %d payments after %d saves", count, saveCount)
 				}
 				if strings.Contains(node.logged.String(), "WARN") {
 					t.Error(node.logged.String())
@@ -47,16 +47,16 @@ func TestAKillAtAnyStepLosesNoSavedPayment(t *testing.T) {
 	}
 }
 
-// TestProcessStartedByKillTest runs in the process that TestAKillAtAnyStepLosesNoSavedPayment kills.
+// TestProcessStartedByKillTest is the child process of TestAKillAtAnyStepLosesNoSavedPayment.
 func TestProcessStartedByKillTest(t *testing.T) {
-	dir := os.Getenv(crashDir)
+	dir := os.Getenv(crashDirEnv)
 	if dir == "" {
 		t.Skip("is started by TestAKillAtAnyStepLosesNoSavedPayment")
 	}
 	node := newTestNode(t, 400)
 	node.dir = dir
 	node.restart()
-	for id := range 20 * passSaves {
+	for id := range 20 * savesPerPass {
 		node.checkPayment(1, 1+id)
 		node.log.Save()
 		fmt.Println("saved")

@@ -1,43 +1,45 @@
-// Package velocity saves a node's counters of payments ([check.Dynamics]) to disk, so that a
-// restart loses at most the last minute of them, even after a crash of the process or the machine.
+// Package velocity persists a node's payment counters ([check.Dynamics]). After a restart or a
+// crash, at most the last minute of counts is lost.
 //
-// Every half minute it writes the subjects whose payments have changed. Each record has all data of
-// one subject, and most records take only a few bytes. Checks only mark the subjects that they
-// change, and never wait for the disk. The alternative was a file that is mapped into memory. In a
-// busy node it would write nearly all of its pages every half minute, a crash could leave half of a
-// subject's data there, and a full disk would end the process.
+// Counters are kept per subject, such as a payer or payee. Checks only mark the subjects that they
+// change, and never wait for the disk. At least every 30 seconds, the changed subjects are written
+// out. Each record holds all data of one subject and usually takes only a few bytes.
 //
-// Each process begins a new file, and only appends to it. With the changes it also writes the rest
-// of the memory, a part at each save. When the newest file has all subjects, the older files are
-// removed. So the files take a few times the size of one complete copy, and an idle node writes
-// nothing. After a month at the latest a new file begins, so subjects that the memory has forgotten
-// ([check.IdleMillis]) disappear from the disk, too.
+// A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
+// all pages every 30 seconds, a crash could leave a subject half written, and a full disk would
+// kill the process.
 //
-// A subject is identified by 8 bytes of its token. Tokens are the same in every process. They are
-// computed with the network's token key, and without this key nobody can find the identifier. When
-// the network opens a new token epoch, a subject gets another token. The first check that has the
-// tokens of both epochs moves the subject's counters to the new one.
+// Each process starts a new append-only file. Along with the changes, each save also writes a slice
+// of the unchanged subjects. Once the newest file contains all subjects, the older files are
+// removed. The files therefore take a few times the size of one full copy, and an idle node writes
+// nothing. A new file is started at least once a month, so that subjects which expired from memory
+// ([check.IdleMillis]) also disappear from disk.
 //
-// At the start the node answers checks while the files are still being read, the newest records
-// first. Until all are read, each answer whose rules count payments says that some payments may be
-// missing. Data is left out if it is damaged, or if it comes from another node, from a newer version
-// of the program or from a time in the future. One warning in the log says so. Each count belongs to
-// a time, so payments that are older than a rule's window do not count in it, even if the files come
-// from an old backup.
+// A subject is identified by 8 bytes of its token, a keyed hash of its identifier. The identifier
+// cannot be recovered without the network's key. Tokens are stable across restarts, but change when
+// the key is rotated. The first check that carries both the old and the new token moves the
+// counters to the new token.
+//
+// At startup, the node answers checks while the files are still loading, newest records first.
+// Until loading completes, answers that depend on counters state that some payments may be missing.
+// Data is skipped, with a single warning, if it is damaged, comes from another node or a newer
+// release, or is dated in the future. All counts are timestamped, so restoring an old backup cannot
+// add payments to a rule's current window.
 //
 // # Files
 //
-// NUMBER.velocity consists of blocks that begin at multiples of 4,096 bytes, so that the blocks
-// after a damaged one can be found. All numbers are little-endian, all checksums are CRC-32C.
+// A file NUMBER.velocity consists of blocks aligned to 4,096 bytes, so that reading can resume
+// after a damaged block. All numbers are little-endian, and all checksums are CRC-32C. A block has
+// these fields, with sizes in bytes:
 //
-//	8  "rnveloc" and the version of the format: 1
+//	8  "rnveloc" and the format version, 1
 //	8  hash of the node and its network
-//	4  number of the file
-//	4  where the block begins, in units of 4,096 bytes
-//	8  when it was written, Unix milliseconds
+//	4  file number
+//	4  offset of the block, in units of 4,096 bytes
+//	8  write time, in Unix milliseconds
 //	4  length of the data
-//	4  1 if the data has payments, 0 if it has subjects or usual amounts
+//	4  1 if the data holds payments, 0 if it holds subjects or usual amounts
 //	4  checksum of the data
-//	4  checksum of the 44 bytes before
-//	   the data, in a format of package check
+//	4  checksum of the preceding 44 bytes
+//	   the data, in a format defined by package check
 package velocity

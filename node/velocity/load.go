@@ -11,16 +11,16 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// Load reads the saved counters into memory, the newest records first. Payments come before
-// subjects, so that a payment that is checked again meanwhile counts once. Load reads everything
-// before it returns, unless the context ends.
+// Load reads the saved counters into memory, newest records first. It loads the record of seen
+// payments before the counters, so that a payment that is retried during loading is not counted
+// twice. Load blocks until it finishes or ctx is done.
 func (l *Log) Load(ctx context.Context) {
 	if l.restoring == nil {
 		return
 	}
-	start, r := time.Now(), l.restoring
-	var skipped losses
-	files, bytes := l.openOlderFiles(&skipped)
+	start, restore := time.Now(), l.restoring
+	var skipped skippedPages
+	files, totalBytes := l.openOlderFiles(&skipped)
 	defer func() {
 		for _, f := range files {
 			_ = f.file.Close()
@@ -34,27 +34,27 @@ func (l *Log) Load(ctx context.Context) {
 					continue
 				}
 				if ctx.Err() != nil {
-					return // the files stay as they are for the next start
+					return // the next start reads the files again
 				}
-				if data := b.read(f.file, buffer); data == nil || r.Add(data, b.writtenAt) != nil {
-					skipped.damaged += b.pages()
+				if data := b.read(f.file, buffer); data == nil || restore.Add(data, b.writtenAt) != nil {
+					skipped.damaged += b.pageCount()
 				}
 			}
 		}
 	}
-	r.Done()
+	restore.Done()
 	l.restoring, l.savedAt = nil, l.opts.Now().Round(0)
-	l.report(r, skipped, bytes, time.Since(start))
+	l.logResult(restore, skipped, totalBytes, time.Since(start))
 }
 
-// olderFile is an open older file with its blocks.
+// olderFile is an open file from an earlier process.
 type olderFile struct {
 	file   *os.File
 	blocks []block
 }
 
-func (l *Log) openOlderFiles(skipped *losses) (files []olderFile, bytes int64) {
-	for _, number := range l.files {
+func (l *Log) openOlderFiles(skipped *skippedPages) (files []olderFile, totalBytes int64) {
+	for _, number := range l.olderFiles {
 		file, err := os.Open(l.path(number))
 		if err != nil {
 			skipped.damaged++
@@ -65,31 +65,31 @@ func (l *Log) openOlderFiles(skipped *losses) (files []olderFile, bytes int64) {
 			size = info.Size()
 		}
 		files = append(files, olderFile{file, findBlocks(file, size, l.opts.Origin, number, skipped)})
-		bytes += size
+		totalBytes += size
 	}
-	l.olderBytes = bytes
-	return files, bytes
+	l.olderBytes = totalBytes
+	return files, totalBytes
 }
 
-// report logs how much was read. If something is missing, it logs one warning with the reasons.
-func (l *Log) report(r *check.Restoring, skipped losses, bytes int64, duration time.Duration) {
-	log := l.opts.Logger.With("subjects", r.Subjects, "payments", r.Payments, "bytes", bytes, "took", duration.Round(time.Millisecond))
-	if r.Newest > 0 {
-		log = log.With("until", time.UnixMilli(r.Newest).UTC().Format(time.RFC3339))
+// logResult logs how much was loaded. If data was lost, it logs a warning with the reasons.
+func (l *Log) logResult(restore *check.Restoring, skipped skippedPages, totalBytes int64, duration time.Duration) {
+	log := l.opts.Logger.With("subjects", restore.Subjects, "payments", restore.Payments, "bytes", totalBytes, "took", duration.Round(time.Millisecond))
+	if restore.Newest > 0 {
+		log = log.With("until", time.UnixMilli(restore.Newest).UTC().Format(time.RFC3339))
 	}
 	var reasons []string
 	for _, loss := range []struct {
-		n    int
-		text string
+		count  int
+		format string
 	}{
 		{skipped.damaged, "%d pages are damaged"}, {skipped.foreign, "%d pages belong to another node"}, {skipped.newer, "%d pages were written by a newer program"},
-		{r.Ahead, "%d records have a time in the future"},
+		{restore.Ahead, "%d records have a time in the future"},
 	} {
-		if loss.n > 0 {
-			reasons = append(reasons, fmt.Sprintf(loss.text, loss.n))
+		if loss.count > 0 {
+			reasons = append(reasons, fmt.Sprintf(loss.format, loss.count))
 		}
 	}
-	if r.Resized {
+	if restore.Resized {
 		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so an earlier payment that is checked again counts twice")
 	}
 	if len(reasons) == 0 {

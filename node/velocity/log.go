@@ -17,15 +17,15 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// Options identify the node, and limit the disk space and the writing.
+// Options configure a [Log].
 type Options struct {
 	Logger *slog.Logger
-	// Origin identifies the node and its network. Data with another origin does not count.
+	// Origin identifies the node and its network. Data with a different origin is ignored.
 	Origin uint64
-	// Bytes is roughly the maximum disk space of all files. Zero means no limit.
+	// Bytes is the approximate limit on the total size of the files. Zero means no limit.
 	Bytes int64
-	// Hold returns an error while disk space is short. Nothing is written until it returns nil.
-	// Hold may be nil.
+	// Hold, if not nil, returns an error while disk space is low. Nothing is written until it
+	// returns nil.
 	Hold func() error
 	Now  func() time.Time
 }
@@ -33,80 +33,80 @@ type Options struct {
 const (
 	fileSuffix = ".velocity"
 
-	// After a save that wrote at least largeSave bytes, the next save follows after maxSavePause. After a
-	// smaller save it follows sooner, but not before minSavePause. With at most 30 seconds between saves,
-	// half a minute is left for the writing itself, so no more than a minute is lost.
-	maxSavePause = 30 * time.Second
-	largeSave    = 1 << 20
-	minSavePause = 2 * time.Second
-	// maxSaveGap is the longest time between two saves after which writing only the changes is
-	// enough. After a longer time everything is written, because a portion of changes only has the
-	// payments of the last two minutes.
+	// The pause between saves grows with the size of the last save, from minSavePause up to
+	// maxSavePause at largeSaveBytes. maxSavePause leaves 30 seconds for the write itself, so a
+	// crash loses at most a minute.
+	maxSavePause   = 30 * time.Second
+	largeSaveBytes = 1 << 20
+	minSavePause   = 2 * time.Second
+	// maxSaveGap is the longest gap between saves that an incremental save can cover. After a
+	// longer gap everything is written, because only the last two minutes of payments are tracked
+	// as changes.
 	maxSaveGap = 90 * time.Second
-	// syncBytes limits how many bytes are written before a sync, because Raft has to wait for the
-	// disk meanwhile.
+	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
+	// writes.
 	syncBytes = 1 << 20
-	// passSaves is the number of saves in which the whole memory is written once. A busy node needs
-	// fewer.
-	passSaves = 64
-	// passGroups is the number of groups of subjects that are marked as changed and written in one step.
-	passGroups = 16
-	// minFileSize is the smallest size at which the next file begins, unless [Options.Bytes] demands a
-	// smaller one.
+	// savesPerPass is the maximum number of saves in one pass. A pass writes every group of
+	// counters once, whether changed or not.
+	savesPerPass = 64
+	// groupsPerStep is the number of groups by which a pass advances at a time.
+	groupsPerStep = 16
+	// minFileSize is the smallest size at which a file is rotated, unless [Options.Bytes] requires
+	// less.
 	minFileSize = 16 << 20
-	// maxFileAge is how long a file is used before the next begins, even if it is small. So a quiet
-	// node forgets old subjects, too.
+	// maxFileAge is the age at which even a small file is rotated, so that expired counters also
+	// leave a quiet node's disk.
 	maxFileAge = 30 * 24 * time.Hour
-	// If there are more than maxOlderFiles older files, the whole memory is written at once, so that
-	// they can be removed. So many files are left if the process often ended before one file had
-	// everything.
+	// maxOlderFiles is the number of older files above which a pass is completed at once, so that
+	// they can be removed. Files pile up if the process keeps restarting before it completes a
+	// pass.
 	maxOlderFiles = 8
 )
 
-// Log reads and writes the files with one node's velocity counters. Only one goroutine may use it.
+// Log persists a node's payment counters. It is not safe for concurrent use.
 type Log struct {
 	dir      string
 	dynamics *check.Dynamics
 	opts     Options
 
-	restoring *check.Restoring // nil once everything is read
+	restoring *check.Restoring // nil once loading is complete
 
-	files        []uint32 // numbers of the older files, the oldest first
+	olderFiles   []uint32 // file numbers, oldest first
 	olderBytes   int64    // total size of the older files
-	number       uint32   // of the file that is being written
+	fileNumber   uint32   // the current file
 	file         *os.File // nil before the first block
 	createdAt    time.Time
-	size         int64 // size of the file, up to which it is written
-	syncedSize   int64 // size of the file at the last sync
+	size         int64 // bytes written to the current file
+	syncedSize   int64 // size at the last sync
 	savedAt      time.Time
-	nextGroup    int   // the newest file has all groups below this index
-	nextFileSize int64 // size at which the next file begins; 0 until the newest file has all groups
+	nextGroup    int   // where the current pass continues
+	rotateAtSize int64 // 0 until the current file contains a full pass
 	buffer       []byte
-	isFailing    bool // the last save has failed
+	isFailing    bool // the last save failed
 }
 
-// Open prepares to read and write the files in a directory. It must be called before the first
-// check. It reads only the names of the files, and fails only if the directory cannot be used.
-func Open(dir string, dynamics *check.Dynamics, o Options) (*Log, error) {
+// Open returns a Log for dir. It must be called before the first check. It only lists the files;
+// [Log.Load] reads them.
+func Open(dir string, dynamics *check.Dynamics, opts Options) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	l := &Log{dir: dir, dynamics: dynamics, opts: o, savedAt: o.Now().Round(0), buffer: make([]byte, 0, headBytes+check.MaxPortion+pageBytes)}
+	l := &Log{dir: dir, dynamics: dynamics, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
 	for _, entry := range entries {
-		name, isOurs := strings.CutSuffix(entry.Name(), fileSuffix)
-		if number, err := strconv.ParseUint(name, 10, 32); isOurs && err == nil && number > 0 {
-			l.files = append(l.files, uint32(number))
+		name, hasSuffix := strings.CutSuffix(entry.Name(), fileSuffix)
+		if number, err := strconv.ParseUint(name, 10, 32); hasSuffix && err == nil && number > 0 {
+			l.olderFiles = append(l.olderFiles, uint32(number))
 		}
 	}
-	slices.Sort(l.files)
-	l.number = 1
-	if n := len(l.files); n > 0 {
-		l.number = l.files[n-1] + 1
-		l.restoring = dynamics.Restore(o.Now().UnixMilli())
+	slices.Sort(l.olderFiles)
+	l.fileNumber = 1
+	if n := len(l.olderFiles); n > 0 {
+		l.fileNumber = l.olderFiles[n-1] + 1
+		l.restoring = dynamics.Restore(opts.Now().UnixMilli())
 	}
 	dynamics.Track()
 	return l, nil
@@ -132,17 +132,16 @@ func (l *Log) Run(ctx context.Context) error {
 	}
 }
 
-// pauseAfter returns how long to wait after a save that wrote this many bytes.
+// pauseAfter returns the pause after a save of the given size.
 func pauseAfter(written int64) time.Duration {
-	return max(minSavePause, time.Duration(min(written, largeSave))*maxSavePause/largeSave)
+	return max(minSavePause, time.Duration(min(written, largeSaveBytes))*maxSavePause/largeSaveBytes)
 }
 
-// Save writes everything that has changed since the last save, and a part of the unchanged memory. It
-// returns the number of bytes written. If the disk fails, one alarm is logged, and the next save writes
-// everything.
+// Save writes all changed counters and a slice of the unchanged counters, and returns the number of
+// bytes written. If the write fails, Save logs one alarm and the next save writes everything.
 func (l *Log) Save() int64 { return l.save(true) }
 
-// Close saves the changes, so that a node that is stopped properly loses nothing.
+// Close saves any changes and closes the file.
 func (l *Log) Close() error {
 	if l == nil {
 		return nil
@@ -156,19 +155,18 @@ func (l *Log) Close() error {
 	return err
 }
 
-// save writes the changes. With continuePass, it also writes the next part of the unchanged memory. After
-// passSaves such parts, everything was written once.
+// save writes the changes. If continuePass is set, it also advances the current pass.
 func (l *Log) save(continuePass bool) int64 {
-	// Until everything is loaded, a subject's record in memory is incomplete. If it were saved now,
-	// it would hide the older, complete records.
+	// Until loading is complete, the records in memory may be partial. Saving them would supersede
+	// the complete records on disk.
 	if l.restoring != nil || l.opts.Hold != nil && l.opts.Hold() != nil {
 		return 0
 	}
 	now := l.opts.Now().Round(0)
 	sinceLastSave := now.Sub(l.savedAt)
-	writeAll := l.isFailing || sinceLastSave < 0 || sinceLastSave > maxSaveGap // it is unknown which changes are on disk
+	writeAll := l.isFailing || sinceLastSave < 0 || sinceLastSave > maxSaveGap // changes may have been missed
 	if writeAll {
-		l.nextGroup, l.nextFileSize = 0, 0
+		l.nextGroup, l.rotateAtSize = 0, 0
 	}
 	written, err := l.write(now.UnixMilli(), continuePass || writeAll, writeAll)
 	if err == nil {
@@ -181,19 +179,19 @@ func (l *Log) save(continuePass bool) int64 {
 	return written
 }
 
-// write appends the changes of all groups. If continuePass is true, it also appends a part of the
-// unchanged groups. If writeAll is true, it appends every group.
+// write appends all changes. If continuePass is set, it also appends the next slice of unchanged
+// groups, or all remaining groups if writeAll is set.
 func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err error) {
 	groups := l.dynamics.Groups()
 	if written, err = l.appendChanges(0, groups, now); err != nil {
 		return written, err
 	}
-	minGroups := groups / passSaves
-	if writeAll || len(l.files) > maxOlderFiles || l.opts.Bytes > 0 && l.olderBytes+l.size > l.opts.Bytes/2 {
+	minGroups := groups / savesPerPass
+	if writeAll || len(l.olderFiles) > maxOlderFiles || l.opts.Bytes > 0 && l.olderBytes+l.size > l.opts.Bytes/2 {
 		minGroups = groups
 	}
 	for end, maxWritten := l.nextGroup+minGroups, 2*written; continuePass && l.nextGroup < groups && (l.nextGroup <= end || written < maxWritten); {
-		to := min(l.nextGroup+passGroups, groups)
+		to := min(l.nextGroup+groupsPerStep, groups)
 		for group := l.nextGroup; group < to; group++ {
 			l.dynamics.Renew(group)
 		}
@@ -206,51 +204,51 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 	if err := l.sync(); err != nil {
 		return written, err
 	}
-	return written, l.startNextFile(groups)
+	return written, l.rotateIfDue(groups)
 }
 
-// startNextFile removes the older files as soon as the newest file has all groups. It begins the
-// next file when the newest has grown to twice its size at that time, or is a month old.
-func (l *Log) startNextFile(groups int) error {
+// rotateIfDue removes the older files once the current file contains a full pass. It starts a new
+// file when the current file has since doubled in size or has reached maxFileAge.
+func (l *Log) rotateIfDue(groups int) error {
 	if l.nextGroup < groups {
 		return nil
 	}
-	if l.nextFileSize == 0 {
-		// After a crash here, the next start reads the older files again. That changes nothing,
-		// because the newest file has a newer record of each subject.
+	if l.rotateAtSize == 0 {
+		// If we crash here, the next start reads the older files again. That is harmless, because
+		// the current file supersedes all their records.
 		fault.Point("node: velocity is in one file")
-		for _, number := range l.files {
+		for _, number := range l.olderFiles {
 			if err := os.Remove(l.path(number)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
 			}
 		}
-		l.files, l.olderBytes = nil, 0
-		if l.nextFileSize = max(minFileSize, 2*l.size); l.opts.Bytes > 0 {
-			l.nextFileSize = min(l.nextFileSize, l.opts.Bytes/4)
+		l.olderFiles, l.olderBytes = nil, 0
+		if l.rotateAtSize = max(minFileSize, 2*l.size); l.opts.Bytes > 0 {
+			l.rotateAtSize = min(l.rotateAtSize, l.opts.Bytes/4)
 		}
 	}
-	if l.size < l.nextFileSize && (l.file == nil || l.opts.Now().Sub(l.createdAt) < maxFileAge) {
+	if l.size < l.rotateAtSize && (l.file == nil || l.opts.Now().Sub(l.createdAt) < maxFileAge) {
 		return nil
 	}
 	err := l.file.Close()
-	l.files, l.olderBytes = append(l.files, l.number), l.size
-	l.number++
-	l.file, l.size, l.syncedSize, l.nextGroup, l.nextFileSize = nil, 0, 0, 0, 0
+	l.olderFiles, l.olderBytes = append(l.olderFiles, l.fileNumber), l.size
+	l.fileNumber++
+	l.file, l.size, l.syncedSize, l.nextGroup, l.rotateAtSize = nil, 0, 0, 0, 0
 	return err
 }
 
-// appendChanges appends the changes of some groups and returns the number of bytes written.
+// appendChanges appends the changes in groups [from, to) and returns the number of bytes written.
 func (l *Log) appendChanges(from, to int, now int64) (written int64, err error) {
 	for from < to {
 		var buf []byte
-		buf, from = l.dynamics.AppendChanges(l.buffer[:headBytes], from, to, now)
-		if len(buf) == headBytes {
+		buf, from = l.dynamics.AppendChanges(l.buffer[:headerSize], from, to, now)
+		if len(buf) == headerSize {
 			continue
 		}
 		if err := l.openFile(); err != nil {
 			return written, err
 		}
-		buf = completeBlock(buf, l.opts.Origin, l.number, uint32(l.size/pageBytes), now)
+		buf = finishBlock(buf, l.opts.Origin, l.fileNumber, uint32(l.size/pageSize), now)
 		if _, err := l.file.WriteAt(buf, l.size); err != nil {
 			return written, err
 		}
@@ -265,12 +263,12 @@ func (l *Log) appendChanges(from, to int, now int64) (written int64, err error) 
 	return written, nil
 }
 
-// openFile creates the file unless it is open.
+// openFile creates the current file if it is not open yet.
 func (l *Log) openFile() (err error) {
 	if l.file != nil {
 		return nil
 	}
-	if l.file, err = os.OpenFile(l.path(l.number), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
+	if l.file, err = os.OpenFile(l.path(l.fileNumber), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
 		l.file = nil
 		return err
 	}
@@ -278,7 +276,6 @@ func (l *Log) openFile() (err error) {
 	return durable.SyncDir(l.dir)
 }
 
-// sync flushes the file to disk. A crash before that loses the last half minute.
 func (l *Log) sync() error {
 	if l.size == l.syncedSize {
 		return nil

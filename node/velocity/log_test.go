@@ -20,14 +20,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// testNode is a node's checker with its saved counters. Its clock stands still until a test moves
-// it.
+// testNode is a checker with persistent payment counters and a fake clock.
 type testNode struct {
 	t          testing.TB
 	dir        string
 	now        time.Time
 	origin     uint64
-	subjects   int // number of subjects that fit into memory
+	subjects   int // capacity, in payers and payees
 	writeError error
 	logged     bytes.Buffer
 	checker    *check.Checker
@@ -41,7 +40,7 @@ rules:
   - {id: many, phase: in, when: payer.count_1h + payer.amount_30d + payee.parties_24h < 0, advice: limit, reason: {en: a, zh: 一}}
 `
 
-// emptyState is a state without listings.
+// emptyState is an empty blacklist.
 type emptyState struct{}
 
 func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.Standing, check.Sum, error) {
@@ -56,7 +55,7 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 	return node
 }
 
-// restart begins a new process. The old process was killed: its log was not closed.
+// restart simulates a crash and restart. The old log is not closed.
 func (node *testNode) restart() {
 	node.t.Helper()
 	dynamics := check.NewDynamics(node.subjects)
@@ -76,9 +75,9 @@ func (node *testNode) restart() {
 	node.checker.SetFresh(node.now)
 }
 
-// checkPayment checks a payment. It returns how many payments the payer had made in the last hour,
-// and their total amount in 30 days.
-func (node *testNode) checkPayment(payer, id int) (hour, amount int64) {
+// checkPayment checks a payment. It returns the payer's count of earlier payments in the last hour,
+// and their total amount in the last 30 days.
+func (node *testNode) checkPayment(payer, id int) (hourlyCount, amount int64) {
 	node.t.Helper()
 	q := &check.Query{Payment: risk.Payment{TransactionID: fmt.Sprint(id), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
 	for role, token := range map[risk.Role]risk.Token{risk.RolePayer: {1, byte(payer), byte(payer >> 8)}, risk.RolePayee: {2, byte(id)}} {
@@ -87,8 +86,8 @@ func (node *testNode) checkPayment(payer, id int) (hour, amount int64) {
 	if err := node.checker.Check(q, &risk.Verdict{}); err != nil {
 		node.t.Fatal(err)
 	}
-	m := &q.Facts().ByRole[risk.RolePayer].Moves
-	return m.Count[2], m.Amount[5]
+	counters := &q.Facts().ByRole[risk.RolePayer].Moves
+	return counters.Count[2], counters.Amount[5]
 }
 
 func TestCrashLosesOnlyUnsavedPayments(t *testing.T) {
@@ -98,11 +97,11 @@ func TestCrashLosesOnlyUnsavedPayments(t *testing.T) {
 	}
 	node.log.Save()
 	node.checkPayment(1, 10)
-	for restart := range 12 { // several files have to be read
+	for restart := range 12 { // enough to span several files
 		node.now = node.now.Add(time.Second)
 		node.restart()
-		if hour, _ := node.checkPayment(1, 9); hour != int64(9+restart) {
-			t.Fatalf("after restart %d the payer has %d payments before his tenth, want %d", restart, hour, 9+restart)
+		if count, _ := node.checkPayment(1, 9); count != int64(9+restart) {
+			t.Fatalf("after restart %d the payer has %d payments before his tenth, want %d", restart, count, 9+restart)
 		}
 		node.checkPayment(1, 100+restart)
 		node.log.Save()
@@ -121,12 +120,12 @@ func TestStoppedNodeLosesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	node.restart()
-	if hour, amount := node.checkPayment(1, 3); hour != 2 || amount != 200 {
-		t.Errorf("%d payments of %d are back, want 2 of 200", hour, amount)
+	if count, amount := node.checkPayment(1, 3); count != 2 || amount != 200 {
+		t.Errorf("restored %d payments totaling %d, want 2 totaling 200", count, amount)
 	}
 }
 
-// A process that ends before it has loaded everything must not hide the records that it has not
+// A process that exits before loading completes must not overwrite the records that it has not
 // read.
 func TestUnreadRecordsStayOnDisk(t *testing.T) {
 	node := newTestNode(t, 40)
@@ -134,43 +133,42 @@ func TestUnreadRecordsStayOnDisk(t *testing.T) {
 		node.checkPayment(1, id)
 	}
 	node.log.Save()
-	endedCtx, stop := context.WithCancel(t.Context())
+	canceledCtx, stop := context.WithCancel(t.Context())
 	stop()
 	interrupted, err := Open(node.dir, check.NewDynamics(40), node.log.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	interrupted.Load(endedCtx)
+	interrupted.Load(canceledCtx)
 	if written := interrupted.Save(); written != 0 || interrupted.Close() != nil {
 		t.Errorf("%d bytes were written", written)
 	}
 	node.restart()
-	if hour, _ := node.checkPayment(1, 5); hour != 5 {
-		t.Errorf("%d payments are back, want 5", hour)
+	if count, _ := node.checkPayment(1, 5); count != 5 {
+		t.Errorf("restored %d payments, want 5", count)
 	}
 }
 
-// files returns the content of each file in the directory.
-func (node *testNode) files() map[string][]byte {
+// readFiles returns the contents of all files, by path.
+func (node *testNode) readFiles() map[string][]byte {
 	node.t.Helper()
 	entries, err := os.ReadDir(node.dir)
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	all := map[string][]byte{}
+	contents := map[string][]byte{}
 	for _, e := range entries {
 		path := filepath.Join(node.dir, e.Name())
-		if all[path], err = os.ReadFile(path); err != nil {
+		if contents[path], err = os.ReadFile(path); err != nil {
 			node.t.Fatal(err)
 		}
 	}
-	return all
+	return contents
 }
 
-// replaceFiles replaces all files in the directory.
 func (node *testNode) replaceFiles(files map[string][]byte) {
 	node.t.Helper()
-	for path := range node.files() {
+	for path := range node.readFiles() {
 		if err := os.Remove(path); err != nil {
 			node.t.Fatal(err)
 		}
@@ -182,8 +180,8 @@ func (node *testNode) replaceFiles(files map[string][]byte) {
 	}
 }
 
-// If a file is cut off anywhere, a start finds the counts of one of the saves. If any byte is
-// damaged, no payment is invented, and one warning says that some are missing.
+// A truncated file must restore the counts of some earlier save. A corrupted byte must never
+// inflate the counts, and any loss must cause exactly one warning.
 func TestDamagedFilesInventNoPayments(t *testing.T) {
 	node := newTestNode(t, 40)
 	payments := map[int]int64{}
@@ -196,16 +194,16 @@ func TestDamagedFilesInventNoPayments(t *testing.T) {
 		}
 		node.log.Save()
 	}
-	files := node.files()
-	draw := rand.New(rand.NewPCG(1, 1))
+	files := node.readFiles()
+	rng := rand.New(rand.NewPCG(1, 1))
 	for path, data := range files {
 		for offset := range data {
 			isTruncated := offset%509 == 0
-			if data[offset] == 0 && draw.IntN(400) != 0 && !isTruncated {
-				continue // most of these bytes are padding between blocks
+			if data[offset] == 0 && rng.IntN(400) != 0 && !isTruncated {
+				continue // mostly padding between blocks
 			}
 			damaged := bytes.Clone(data)
-			if damaged[offset] ^= byte(1 + draw.IntN(255)); isTruncated {
+			if damaged[offset] ^= byte(1 + rng.IntN(255)); isTruncated {
 				damaged = data[:offset]
 			}
 			node.replaceFiles(map[string][]byte{path: damaged})
@@ -213,9 +211,9 @@ func TestDamagedFilesInventNoPayments(t *testing.T) {
 			node.restart()
 			missing := int64(0)
 			for payer, total := range payments {
-				hour, _ := node.checkPayment(payer, 1000)
-				if missing += total - hour; hour > total || isTruncated && hour%int64(payer+1) != 0 {
-					t.Fatalf("byte %d, torn: %v: payer %d has %d payments, and made %d", offset, isTruncated, payer, hour, total)
+				count, _ := node.checkPayment(payer, 1000)
+				if missing += total - count; count > total || isTruncated && count%int64(payer+1) != 0 {
+					t.Fatalf("byte %d, torn: %v: payer %d has %d payments, and made %d", offset, isTruncated, payer, count, total)
 				}
 			}
 			if warnings := strings.Count(node.logged.String(), "WARN"); warnings > 1 || missing > 0 && warnings == 0 && !isTruncated {
@@ -227,9 +225,9 @@ func TestDamagedFilesInventNoPayments(t *testing.T) {
 
 func TestUnusableFilesAreIgnored(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*testNode)
-		hour   int64
-		want   string
+		change  func(*testNode)
+		count   int64
+		wantLog string
 	}{
 		"a file written by another node": {func(node *testNode) { node.origin = 2 }, 0, "belong to another node"},
 		"a file written by a newer program": {func(node *testNode) {
@@ -247,18 +245,18 @@ func TestUnusableFilesAreIgnored(t *testing.T) {
 			node.log.Save()
 			c.change(node)
 			node.restart()
-			if hour, _ := node.checkPayment(1, 2); hour != c.hour {
-				t.Errorf("%d payments count, want %d", hour, c.hour)
+			if count, _ := node.checkPayment(1, 2); count != c.count {
+				t.Errorf("got %d payments, want %d", count, c.count)
 			}
-			if log := node.logged.String(); strings.Contains(log, "WARN") != (c.want != "") || !strings.Contains(log, c.want) {
-				t.Errorf("the log says %q, want %q", log, c.want)
+			if log := node.logged.String(); strings.Contains(log, "WARN") != (c.wantLog != "") || !strings.Contains(log, c.wantLog) {
+				t.Errorf("got log %q, want %q", log, c.wantLog)
 			}
 		})
 	}
 }
 
 func (node *testNode) changeFiles(change func([]byte)) {
-	files := node.files()
+	files := node.readFiles()
 	for _, data := range files {
 		change(data)
 	}
@@ -266,7 +264,7 @@ func (node *testNode) changeFiles(change func([]byte)) {
 }
 
 func (node *testNode) renameFile(name string) {
-	files := node.files()
+	files := node.readFiles()
 	for path, data := range files {
 		delete(files, path)
 		files[filepath.Join(node.dir, name)] = data
@@ -274,7 +272,7 @@ func (node *testNode) renameFile(name string) {
 	node.replaceFiles(files)
 }
 
-// However long a node runs, its files have every subject and stay below a limit.
+// The files must stay bounded in size without losing any counters.
 func TestTheFilesStaySmall(t *testing.T) {
 	node := newTestNode(t, 400)
 	for id := range 1500 {
@@ -285,7 +283,7 @@ func TestTheFilesStaySmall(t *testing.T) {
 			continue
 		}
 		size := 0
-		for _, data := range node.files() {
+		for _, data := range node.readFiles() {
 			size += len(data)
 		}
 		if size > 400<<12 {
@@ -295,13 +293,13 @@ func TestTheFilesStaySmall(t *testing.T) {
 	node.restart()
 	for payer := range 30 {
 		if _, amount := node.checkPayment(payer, 5000); amount != 50*100 {
-			t.Errorf("payer %d: payments of %d are back, want 5000", payer, amount)
+			t.Errorf("payer %d: restored amount %d, want 5000", payer, amount)
 		}
 	}
 	if written := node.log.Save(); written == 0 {
 		t.Error("nothing was written")
 	}
-	for range passSaves + 1 {
+	for range savesPerPass + 1 {
 		node.log.Save()
 	}
 	if written := node.log.Save(); written != 0 {
@@ -309,14 +307,13 @@ func TestTheFilesStaySmall(t *testing.T) {
 	}
 }
 
-// A quiet node writes so little that its file never reaches the size at which a new one begins. It
-// begins a new file because of the old file's age.
+// A quiet node's file never grows enough to be rotated by size, so it must be rotated by age.
 func TestForgottenSubjectsDisappearFromTheFiles(t *testing.T) {
 	node := newTestNode(t, 40)
-	payerKey := binary.LittleEndian.AppendUint64(nil, 0x0101<<48^uint64(risk.KindAccount)<<56) // identifies the payer in the files
-	isKept := func() bool {
-		for _, text := range node.files() {
-			if bytes.Contains(text, payerKey) {
+	payerKey := binary.LittleEndian.AppendUint64(nil, 0x0101<<48^uint64(risk.KindAccount)<<56) // the payer's key as stored in the files
+	isPayerOnDisk := func() bool {
+		for _, data := range node.readFiles() {
+			if bytes.Contains(data, payerKey) {
 				return true
 			}
 		}
@@ -325,20 +322,20 @@ func TestForgottenSubjectsDisappearFromTheFiles(t *testing.T) {
 	node.checkPayment(1, 1)
 	node.log.Save()
 	for day := range 215 {
-		if day == 175 && !isKept() {
-			t.Error("the payer is in no file before half a year is over")
+		if day == 175 && !isPayerOnDisk() {
+			t.Error("the payer was dropped from the files too early")
 		}
 		node.now = node.now.Add(24 * time.Hour)
 		node.checker.SetFresh(node.now)
-		node.checkPayment(2, 2+day%3) // more payees would push the payer out of memory
+		node.checkPayment(2, 2+day%3) // more payees would evict the payer
 		node.log.Save()
 	}
-	if isKept() {
+	if isPayerOnDisk() {
 		t.Error("the payer is still in a file")
 	}
 }
 
-// Changes that were not written while the disk was full are written when it has space again.
+// Changes held back by a full disk are written once there is space.
 func TestNothingIsLostWhenTheDiskHasSpaceAgain(t *testing.T) {
 	node := newTestNode(t, 40)
 	node.checkPayment(1, 1)
@@ -348,18 +345,18 @@ func TestNothingIsLostWhenTheDiskHasSpaceAgain(t *testing.T) {
 		node.now = node.now.Add(time.Minute)
 		node.log.Save()
 	}
-	if len(node.files()) != 0 {
-		t.Error("a full disk was written")
+	if len(node.readFiles()) != 0 {
+		t.Error("files were written although the disk is full")
 	}
 	node.writeError = nil
 	node.log.Save()
 	node.restart()
-	if hour, _ := node.checkPayment(1, 2); hour != 1 { // the check of the second payment does not count itself
-		t.Errorf("%d payments are back, want 1", hour)
+	if count, _ := node.checkPayment(1, 2); count != 1 { // a retry of payment 2 counts only payment 1
+		t.Errorf("restored %d payments, want 1", count)
 	}
 }
 
-// Changes that could not be written to a failing disk are all written by the next successful save.
+// Changes from a failed save are written by the next successful save.
 func TestNothingIsLostWhenTheDiskWorksAgain(t *testing.T) {
 	node := newTestNode(t, 400)
 	for id := range 20 {
@@ -367,7 +364,7 @@ func TestNothingIsLostWhenTheDiskWorksAgain(t *testing.T) {
 	}
 	node.log.Save()
 	oldFile := node.log.file
-	if node.log.file, _ = os.Open(oldFile.Name()); node.log.file == nil { // opened for reading only, so writing fails
+	if node.log.file, _ = os.Open(oldFile.Name()); node.log.file == nil { // read-only, so writes fail
 		t.Fatal("the file is gone")
 	}
 	for id := range 20 {
@@ -376,35 +373,35 @@ func TestNothingIsLostWhenTheDiskWorksAgain(t *testing.T) {
 	node.log.Save()
 	node.log.Save()
 	if log := node.logged.String(); strings.Count(log, "alarm") != 1 || !strings.Contains(log, "cannot be saved") {
-		t.Errorf("the log says %q", log)
+		t.Errorf("got log %q, want one alarm", log)
 	}
 	node.log.file = oldFile
 	node.log.Save()
 	node.restart()
 	for id := range 20 {
-		if hour, _ := node.checkPayment(id, 200+id); hour != 2 {
-			t.Errorf("payer %d: %d payments are back, want 2", id, hour)
+		if count, _ := node.checkPayment(id, 200+id); count != 2 {
+			t.Errorf("payer %d: restored %d payments, want 2", id, count)
 		}
 	}
 }
 
-// findBlocks returns for any content of a file, and returns only blocks that lie inside the file.
+// findBlocks must terminate on any input, and never yield more data than the file holds.
 func FuzzFindBlocks(f *testing.F) {
-	data := append(make([]byte, headBytes), 1, 2, 3)
-	f.Add(completeBlock(data, 1, 1, 0, 5))
-	f.Add(append(completeBlock(bytes.Clone(data), 2, 1, 0, 5), completeBlock(bytes.Clone(data), 1, 1, 1, 5)...))
+	data := append(make([]byte, headerSize), 1, 2, 3)
+	f.Add(finishBlock(data, 1, 1, 0, 5))
+	f.Add(append(finishBlock(bytes.Clone(data), 2, 1, 0, 5), finishBlock(bytes.Clone(data), 1, 1, 1, 5)...))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		var lost losses
+		var skipped skippedPages
 		buffer := make([]byte, check.MaxPortion)
-		for _, b := range findBlocks(bytes.NewReader(file), int64(len(file)), 1, 1, &lost) {
+		for _, b := range findBlocks(bytes.NewReader(file), int64(len(file)), 1, 1, &skipped) {
 			if data := b.read(bytes.NewReader(file), buffer); len(data) > len(file) {
-				t.Errorf("%d bytes of %d", len(data), len(file))
+				t.Errorf("read %d bytes from a file of %d", len(data), len(file))
 			}
 		}
 	})
 }
 
-// A node saves by itself, and soon if there is little to write, so it loses at most a minute.
+// Run saves periodically, and sooner if there is little to write.
 func TestNodeSavesRegularly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := newTestNode(t, 40)
@@ -414,9 +411,9 @@ func TestNodeSavesRegularly(t *testing.T) {
 		node.checkPayment(1, 1)
 		time.Sleep(minSavePause + time.Second)
 		synctest.Wait()
-		node.restart() // the old process was killed
-		if hour, _ := node.checkPayment(1, 2); hour != 1 {
-			t.Errorf("%d payments are back, want 1", hour)
+		node.restart()
+		if count, _ := node.checkPayment(1, 2); count != 1 {
+			t.Errorf("restored %d payments, want 1", count)
 		}
 		stop()
 		if err := <-done; err != nil {
@@ -425,7 +422,7 @@ func TestNodeSavesRegularly(t *testing.T) {
 	})
 	for written, want := range map[int64]time.Duration{0: 2 * time.Second, 512 << 10: 15 * time.Second, 1 << 30: 30 * time.Second} {
 		if got := pauseAfter(written); got != want {
-			t.Errorf("after %d bytes it waits %s, want %s", written, got, want)
+			t.Errorf("pauseAfter(%d) = %s, want %s", written, got, want)
 		}
 	}
 }
