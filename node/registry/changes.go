@@ -18,20 +18,21 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// ListChanges streams the changes that one reporter has made to its listings in a part of the ledger. It reads the
-// part leaf by leaf, so the node keeps little of a large import in memory.
+// ListChanges streams the changes that one institution, the reporter, made to its blacklist
+// listings in a range of the ledger. It reads one ledger entry (leaf) at a time, so even a large
+// import needs little memory.
 func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerStreamingServer[apiv1.ListChangesResponse]) error {
-	if err := s.validateExport(stream.Context()); err != nil {
+	if err := s.authorizeExport(stream.Context()); err != nil {
 		return err
 	}
-	if err := wire.KnownFieldsOnly(req); err != nil { // a field that this node does not know may leave out listings, and an undo would end them
+	if err := wire.KnownFieldsOnly(req); err != nil { // ignoring an unknown filter could undo too much
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
 	reporter, err := env.ParseReporter(req.Reporter)
 	if err != nil {
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
-	reader := &changeReader{Service: s, req: req, reporter: reporter, endAuthors: map[uint64]risk.ID{}, undoFacts: undoFacts{olderListings: map[risk.ListingID]bool{}}}
+	reader := &changeReader{Service: s, req: req, reporter: reporter, authorByLeaf: map[uint64]risk.ID{}, undoPreview: undoPreview{olderListings: map[risk.ListingID]bool{}}}
 	from, to, err := reader.findRange(stream)
 	if err != nil {
 		return err
@@ -48,46 +49,46 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 		if err := stream.Context().Err(); err != nil {
 			return err
 		}
-		part, err := reader.readCommand(leaf)
+		msg, err := reader.readCommand(leaf)
 		if err != nil {
 			return env.InternalError(err)
 		}
-		if part == nil {
+		if msg == nil {
 			continue
 		}
-		if err := stream.Send(part); err != nil {
+		if err := stream.Send(msg); err != nil {
 			return err
 		}
 	}
-	last, err := reader.summary()
+	summaryMsg, err := reader.summary()
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return stream.Send(last)
+	return stream.Send(summaryMsg)
 }
 
-// changeReader has the state of one call of ListChanges.
+// changeReader holds the state of one ListChanges call.
 type changeReader struct {
 	*Service
-	req        *apiv1.ListChangesRequest
-	reporter   risk.ID
-	hub        risk.ID
-	sources    []risk.Origin      // of the first command that has changed a listing
-	leftOut    uint64             // number of changes that were left out, because they are from other sources
-	endAuthors map[uint64]risk.ID // authors of commands that have ended listings, by the command's leaf
-	undoFacts
+	req          *apiv1.ListChangesRequest
+	reporter     risk.ID
+	hub          risk.ID
+	sources      []risk.Origin      // source lists used by the first relevant command
+	skippedCount uint64             // changes skipped because of req.OneSource
+	authorByLeaf map[uint64]risk.ID // cache for endCause
+	undoPreview
 }
 
-// findRange returns the leaves to read. A node that is behind waits until it has them.
+// findRange returns the range of leaves to read. If the node is behind, it waits for them.
 func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64, err error) {
-	net, err := reader.store.Network()
+	network, err := reader.store.Network()
 	if err != nil {
 		return 0, 0, env.InternalError(err)
 	}
-	if net == nil {
+	if network == nil {
 		return 0, 0, status.Error(codes.Unavailable, "no network has been founded or joined here yet")
 	}
-	reader.hub = net.Hub
+	reader.hub = network.Hub
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {
 		return 0, 0, status.Errorf(codes.OutOfRange, "to: the ledger of this node has %d entries, and the range ends at %d; check that the range is the one that the import has printed", reader.store.Head().Size, reader.req.To)
 	}
@@ -102,14 +103,14 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 	return from, to, nil
 }
 
-// firstLeafSince returns the first leaf that is not older than the requested time.
+// firstLeafSince returns the first leaf written at or after req.SinceMs.
 func (reader *changeReader) firstLeafSince(to uint64) (uint64, error) {
 	firstLeaf := reader.store.LedgerFrom()
 	var readErr error
 	isInPeriod := func(leaf uint64) bool {
-		l, err := reader.readLeaf(leaf)
+		decoded, err := reader.readLeaf(leaf)
 		readErr = cmp.Or(readErr, err)
-		return err != nil || l.At >= reader.req.SinceMs
+		return err != nil || decoded.At >= reader.req.SinceMs
 	}
 	from := firstLeaf + uint64(sort.Search(int(to-firstLeaf), func(i int) bool { return isInPeriod(firstLeaf + uint64(i)) }))
 	return from, readErr
@@ -123,7 +124,7 @@ func (reader *changeReader) readLeaf(index uint64) (*risk.Leaf, error) {
 	return risk.DecodeLeaf(raw)
 }
 
-// readCommand returns the changes of one command.
+// readCommand returns the message for the command at a leaf, or nil if the command is irrelevant.
 func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesResponse, error) {
 	leaf, err := reader.readLeaf(index)
 	if err != nil || leaf.Refusal != risk.Accepted {
@@ -133,8 +134,8 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 	if err != nil {
 		return nil, err
 	}
-	if p, isExtend := command.Params.(*risk.Extend); isExtend && command.Author == reader.reporter && reader.req.Again {
-		return reader.readExtension(index, leaf, p)
+	if extend, isExtend := command.Params.(*risk.Extend); isExtend && command.Author == reader.reporter && reader.req.Again {
+		return reader.readExtension(index, leaf, extend)
 	}
 	if command.Params.Kind() != risk.KindListings {
 		return nil, nil
@@ -145,24 +146,24 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 		}
 		return nil, nil
 	}
-	part := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Source: sourceMark(command)}
+	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Source: sourceLabel(command)}
 	if index >= reader.to {
-		part.Changes = reader.repeatedListings(leaf.Outcomes)
-		return part, nil
+		msg.Changes = reader.repeatedListings(leaf.Outcomes)
+		return msg, nil
 	}
-	if part.Changes, err = reader.findChanges(index, leaf, command); err != nil {
+	if msg.Changes, err = reader.findChanges(index, leaf, command); err != nil {
 		return nil, err
 	}
 	if reader.req.Again {
-		part.Changes = append(part.Changes, reader.repeatedListings(leaf.Outcomes)...)
+		msg.Changes = append(msg.Changes, reader.repeatedListings(leaf.Outcomes)...)
 	}
-	if len(part.Changes) == 0 {
+	if len(msg.Changes) == 0 {
 		return nil, nil
 	}
-	return part, nil
+	return msg, nil
 }
 
-// findChanges returns the changes that a command in the range has made to listings.
+// findChanges returns the listing changes made by a command within the range.
 func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *risk.Command) ([]*apiv1.ListingChange, error) {
 	var ids []risk.ListingID
 	var statuses []risk.Status
@@ -186,39 +187,40 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	return reader.describeListings(command, ids, statuses, listings)
 }
 
-// describeListings returns the details of changed listings. It leaves out listings of other reporters, which the hub has
-// lifted. If the request is for one source, it also leaves out listings from other sources.
+// describeListings returns the details of changed listings. It skips other reporters' listings,
+// which appear if the reporter is the hub and lifted them. If req.OneSource is set, it also skips
+// listings from other sources.
 func (reader *changeReader) describeListings(command *risk.Command, ids []risk.ListingID, statuses []risk.Status, listings []*risk.Listing) (changes []*apiv1.ListingChange, err error) {
-	first := reader.sources == nil
-	for i, l := range listings {
-		if l != nil && l.Reporter != reader.reporter {
+	isFirstCommand := reader.sources == nil
+	for i, listing := range listings {
+		if listing != nil && listing.Reporter != reader.reporter {
 			continue
 		}
-		source, code := sourceOf(command, ids[i], statuses[i], l)
-		if first && !slices.Contains(reader.sources, source) {
+		source, code := sourceAndCode(command, ids[i], statuses[i], listing)
+		if isFirstCommand && !slices.Contains(reader.sources, source) {
 			reader.sources = append(reader.sources, source)
 		}
 		if reader.req.OneSource && !slices.Contains(reader.sources, source) {
-			reader.leftOut++
+			reader.skippedCount++
 			continue
 		}
 		change := &apiv1.ListingChange{Listing: ids[i].String(), Change: statuses[i].String(), Code: uint32(code)}
-		if l != nil {
-			if err := reader.describeState(change, l); err != nil {
+		if listing != nil {
+			if err := reader.describeState(change, listing); err != nil {
 				return nil, err
 			}
-			reader.recordForUndo(change, l)
+			reader.recordForUndo(change, listing)
 		}
 		changes = append(changes, change)
 	}
 	return changes, nil
 }
 
-// sourceOf returns the source and the code of a listing. If the state has no record of the listing
-// any more, they come from the report that has made the listing.
-func sourceOf(command *risk.Command, id risk.ListingID, change risk.Status, l *risk.Listing) (risk.Origin, uint16) {
-	if l != nil {
-		return l.Item.Origin, l.Item.Code
+// sourceAndCode returns the source and the risk code of a listing. If the listing's record has been
+// removed, they are taken from the command that created it.
+func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status, listing *risk.Listing) (risk.Origin, uint16) {
+	if listing != nil {
+		return listing.Item.Origin, listing.Item.Code
 	}
 	if change != risk.Created {
 		return risk.Origin{}, 0
@@ -230,13 +232,13 @@ func sourceOf(command *risk.Command, id risk.ListingID, change risk.Status, l *r
 	return command.Items[i].Origin, command.Items[i].Code
 }
 
-// describeState adds the present state of a listing, the leaf with its present content, and its case: the
-// group of listings that one report has made.
+// describeState fills in a listing's current state, the leaf that holds its current content, and
+// its case. A case is a group of listings created by one report.
 func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *risk.Listing) error {
 	now := max(reader.Now().UnixMilli(), reader.checker.Load().Time)
 	state, contentItem := listing.StateAt(now), listing.Rev
-	if speaker := listing.Speaker(); speaker != (risk.ItemID{}) {
-		contentItem = speaker
+	if effectiveItem := listing.Speaker(); effectiveItem != (risk.ItemID{}) {
+		contentItem = effectiveItem
 	}
 	change.State, change.WordsLeaf = state.String(), contentItem.Leaf
 	if listing.Case != nil && len(listing.Case.Members) > 0 {
@@ -245,27 +247,27 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 	if !state.Terminal() {
 		return nil
 	}
-	cause, err := reader.endedBy(listing, state)
+	cause, err := reader.endCause(listing, state)
 	change.EndedBy = cause
 	return err
 }
 
-// endedBy returns the cause of a listing's end. The record of a lifted listing refers to an item of the command that
-// has lifted it. The author of this command is the hub or the reporter.
-func (reader *changeReader) endedBy(l *risk.Listing, state risk.ListingState) (string, error) {
+// endCause returns who or what ended a listing. For a lifted listing, that is the author of the
+// command that listing.Cause refers to.
+func (reader *changeReader) endCause(listing *risk.Listing, state risk.ListingState) (string, error) {
 	switch {
-	case l.Dispute.Freed || l.Dispute.Ends != 0 && l.Item.Expiry == l.Dispute.Ends:
+	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends:
 		return "complaint", nil
-	case state == risk.Undone, state == risk.LiftedError && l.Cause == risk.ItemID{}: // a lift has a cause
+	case state == risk.Undone, state == risk.LiftedError && listing.Cause == risk.ItemID{}: // an ordinary lift would have set Cause
 		return "undo", nil
 	case state == risk.Expired:
 		return "time", nil
-	case l.Cause == risk.ItemID{}:
+	case listing.Cause == risk.ItemID{}:
 		return "reporter", nil
 	}
-	author, isKnown := reader.endAuthors[l.Cause.Leaf]
-	if !isKnown {
-		leaf, err := reader.readLeaf(l.Cause.Leaf)
+	author, cached := reader.authorByLeaf[listing.Cause.Leaf]
+	if !cached {
+		leaf, err := reader.readLeaf(listing.Cause.Leaf)
 		if errors.Is(err, store.ErrNotHeld) {
 			return "reporter", nil
 		}
@@ -277,9 +279,9 @@ func (reader *changeReader) endedBy(l *risk.Listing, state risk.ListingState) (s
 			return "", err
 		}
 		author = command.Author
-		reader.endAuthors[l.Cause.Leaf] = author
+		reader.authorByLeaf[listing.Cause.Leaf] = author
 	}
-	if author == reader.hub && l.Reporter != reader.hub {
+	if author == reader.hub && listing.Reporter != reader.hub {
 		return "hub", nil
 	}
 	return "reporter", nil

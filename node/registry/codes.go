@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// InstitutionCodes returns the directory of institution codes.
+// InstitutionCodes returns the directory of bank and acquirer codes.
 func (s *Service) InstitutionCodes(context.Context, *apiv1.InstitutionCodesRequest) (*apiv1.InstitutionCodesResponse, error) {
 	directory, err := s.store.InstitutionCodes()
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// CompareReports finds the listings that already have the content of some reports.
+// CompareReports takes blacklist reports that a client is about to submit, and finds the existing
+// listings that already have the same content.
 func (s *Service) CompareReports(_ context.Context, req *apiv1.CompareReportsRequest) (*apiv1.CompareReportsResponse, error) {
 	comparison, err := risk.DecodeComparison(req.Comparison)
 	if err != nil {

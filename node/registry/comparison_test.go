@@ -13,29 +13,29 @@ import (
 func TestCompareReportsFindsTheListingOfTheSameSource(t *testing.T) {
 	service := newTestService(t)
 	member := service.Members[0]
-	service.reportListings(member, newListing{subject: 1})
+	service.reportListings(member, listingSpec{subject: 1})
 	service.source = risk.Origin{Kind: risk.OriginCopy, Ref: risk.ID{1}}
-	service.reportListings(member, newListing{subject: 2}, newListing{subject: 1}) // the second is beside the own case
-	before := service.Store.Head()
-	leaf := before.Size - 1
+	service.reportListings(member, listingSpec{subject: 2}, listingSpec{subject: 1}) // subject 1 is now listed from two sources
+	head := service.Store.Head()
+	leaf := head.Size - 1
 	listings, err := service.Store.ListingRecords([]risk.ListingID{{Leaf: leaf}, {Leaf: leaf, Item: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &risk.Comparison{Reporter: member.ID, Items: []risk.Item{listings[0].Item, listings[1].Item}}
-	if c.Bodies, err = service.Store.Bodies(leaf); err != nil {
+	comparison := &risk.Comparison{Reporter: member.ID, Items: []risk.Item{listings[0].Item, listings[1].Item}}
+	if comparison.Bodies, err = service.Store.Bodies(leaf); err != nil {
 		t.Fatal(err)
 	}
-	c.Items[0].Level = 1
-	c.Items[1].Expiry, c.Items[1].SourceDate = c.Items[1].Expiry+1, 1
-	got, err := service.CompareReports(t.Context(), &apiv1.CompareReportsRequest{Comparison: c.Encode()})
-	if err != nil || got.Size != before.Size || got.TimeMs != service.At.UnixMilli() || len(got.Matches) != 1 || service.Store.Head() != before {
-		t.Fatalf("%v, %v; want one match at size %d", got, err, before.Size)
+	comparison.Items[0].Level = 1
+	comparison.Items[1].Expiry, comparison.Items[1].SourceDate = comparison.Items[1].Expiry+1, 1
+	got, err := service.CompareReports(t.Context(), &apiv1.CompareReportsRequest{Comparison: comparison.Encode()})
+	if err != nil || got.Size != head.Size || got.TimeMs != service.At.UnixMilli() || len(got.Matches) != 1 || service.Store.Head() != head {
+		t.Fatalf("got %v, %v; want one match at size %d", got, err, head.Size)
 	}
-	if m := got.Matches[0]; m.Index != 1 || m.Leaf != leaf || m.Item != 1 || !m.Extends {
-		t.Errorf("the match is %v; want the second report, which extends listing %d.1", m, leaf)
+	if match := got.Matches[0]; match.Index != 1 || match.Leaf != leaf || match.Item != 1 || !match.Extends {
+		t.Errorf("got match %v; want the second report, which extends listing %d.1", match, leaf)
 	}
-	if _, err := service.CompareReports(t.Context(), &apiv1.CompareReportsRequest{Comparison: c.Encode()[:40]}); status.Code(err) != codes.InvalidArgument {
-		t.Errorf("a comparison that is cut short: %v", err)
+	if _, err := service.CompareReports(t.Context(), &apiv1.CompareReportsRequest{Comparison: comparison.Encode()[:40]}); status.Code(err) != codes.InvalidArgument {
+		t.Errorf("truncated comparison: got %v, want InvalidArgument", err)
 	}
 }

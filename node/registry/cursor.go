@@ -9,24 +9,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// cursor is the place in the order of listings at which the next page begins. The order is the same at all
-// nodes. Size is the size of the ledger from which the previous page was read. A node with a smaller ledger
-// waits, so that the next page lacks no listing.
+// cursor marks where the next page of listings starts. Listings have the same order on all nodes,
+// so a cursor can be used on any node.
 //
-//	u8 1 | uvarint size | listing key | u32 CRC-32 of all bytes before
+// ledgerSize is the ledger size at which the previous page was read. A node with a smaller ledger
+// waits to catch up, so that the next page misses nothing.
+//
+// The encoding is the base64 of:
+//
+//	u8 version | uvarint ledgerSize | listing key | u32 CRC-32 of the preceding bytes
 type cursor struct {
-	size uint64
-	key  risk.ListingKey
+	ledgerSize uint64
+	key        risk.ListingKey
 }
 
 const cursorVersion = 1
 
 func (c cursor) String() string {
-	raw := c.key.AppendTo(binary.AppendUvarint([]byte{cursorVersion}, c.size))
+	raw := c.key.AppendTo(binary.AppendUvarint([]byte{cursorVersion}, c.ledgerSize))
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw)))
 }
 
-// parseCursor decodes the cursor of a caller. An empty text is the beginning.
+// parseCursor decodes a cursor. An empty string means the first page.
 func parseCursor(text string) (c cursor, err error) {
 	if text == "" {
 		return c, nil
@@ -35,8 +39,8 @@ func parseCursor(text string) (c cursor, err error) {
 	if err != nil || len(raw) < 5 || raw[0] != cursorVersion {
 		return c, env.ErrCursor
 	}
-	raw, sum := raw[:len(raw)-4], binary.BigEndian.Uint32(raw[len(raw)-4:])
-	if crc32.ChecksumIEEE(raw) != sum {
+	raw, checksum := raw[:len(raw)-4], binary.BigEndian.Uint32(raw[len(raw)-4:])
+	if crc32.ChecksumIEEE(raw) != checksum {
 		return c, env.ErrCursor
 	}
 	size, n := binary.Uvarint(raw[1:])

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// exportStream is a stream that records the listings sent to it.
+// exportStream is a server stream that records the IDs of the listings sent on it.
 type exportStream struct {
 	grpc.ServerStream
 	ctx context.Context
@@ -28,17 +28,17 @@ func (e *exportStream) Send(l *apiv1.Listing) error {
 
 func TestExportAppliesFilter(t *testing.T) {
 	service := newTestService(t)
-	first := service.reportListings(service.Members[0], newListing{subject: 1}, newListing{subject: 2}, newListing{subject: 3})
-	others := service.reportListings(service.Members[1], newListing{subject: 1}, newListing{subject: 4, effectiveInDays: 2})
-	service.changeListing(service.Members[0], risk.ItemLift, risk.LiftWithdrawn, first[1])
+	firstMemberIDs := service.reportListings(service.Members[0], listingSpec{subject: 1}, listingSpec{subject: 2}, listingSpec{subject: 3})
+	secondMemberIDs := service.reportListings(service.Members[1], listingSpec{subject: 1}, listingSpec{subject: 4, effectiveInDays: 2})
+	service.changeListing(service.Members[0], risk.ItemLift, risk.LiftWithdrawn, firstMemberIDs[1])
 	for name, c := range map[string]struct {
 		req  *apiv1.ExportListingsRequest
 		want []string
 	}{
-		"listings in force":                     {&apiv1.ExportListingsRequest{}, []string{first[0], first[2], others[0]}},
-		"all listings, in the order of reports": {&apiv1.ExportListingsRequest{Ended: true}, slices.Concat(first, others)},
-		"listings in force of one reporter":     {&apiv1.ExportListingsRequest{Reporter: service.Members[0].ID.String()}, []string{first[0], first[2]}},
-		"all listings of one reporter":          {&apiv1.ExportListingsRequest{Reporter: service.Members[0].ID.String(), Ended: true}, first},
+		"listings in force":                     {&apiv1.ExportListingsRequest{}, []string{firstMemberIDs[0], firstMemberIDs[2], secondMemberIDs[0]}},
+		"all listings, in the order of reports": {&apiv1.ExportListingsRequest{Ended: true}, slices.Concat(firstMemberIDs, secondMemberIDs)},
+		"listings in force of one reporter":     {&apiv1.ExportListingsRequest{Reporter: service.Members[0].ID.String()}, []string{firstMemberIDs[0], firstMemberIDs[2]}},
+		"all listings of one reporter":          {&apiv1.ExportListingsRequest{Reporter: service.Members[0].ID.String(), Ended: true}, firstMemberIDs},
 		"a reporter without listings":           {&apiv1.ExportListingsRequest{Reporter: service.Hub.ID.String(), Ended: true}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -51,6 +51,6 @@ func TestExportAppliesFilter(t *testing.T) {
 	}
 	err := service.ExportListings(&apiv1.ExportListingsRequest{Reporter: "member-1"}, &exportStream{ctx: t.Context()})
 	if status.Code(err) != codes.InvalidArgument {
-		t.Errorf("a name instead of a reporter id: %v", err)
+		t.Errorf("name instead of reporter id: got %v, want InvalidArgument", err)
 	}
 }

@@ -20,10 +20,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// These limits bound the work for one page: how many keys and listings are read, for how long, and
-// how many listings or bytes are returned. To read ten thousand listings that lie far apart on a
-// disk can take seconds. The page always includes all listings of its last subject, because the
-// state of each listing depends on the others.
+// These limits bound the work done for one page. The time limit matters because 10,000 scattered
+// disk reads can take seconds.
+//
+// A page may exceed maxPageReads slightly. A listing's state depends on all listings about the same
+// subject (a phone number, for example), so these are always read together.
 const (
 	maxPageReads    = 10_000
 	maxPageTime     = 100 * time.Millisecond
@@ -31,9 +32,9 @@ const (
 	maxPageBytes    = 1 << 20
 )
 
-// FindListings returns a page of the listings that pass a filter.
+// FindListings returns a page of the blacklist listings that match a filter.
 func (s *Service) FindListings(ctx context.Context, req *apiv1.FindListingsRequest) (*apiv1.FindListingsResponse, error) {
-	if err := s.validateExport(ctx); err != nil {
+	if err := s.authorizeExport(ctx); err != nil {
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil {
@@ -42,24 +43,24 @@ func (s *Service) FindListings(ctx context.Context, req *apiv1.FindListingsReque
 	return s.findPage(ctx, req, maxPageReads)
 }
 
-func (s *Service) findPage(ctx context.Context, req *apiv1.FindListingsRequest, reads int) (*apiv1.FindListingsResponse, error) {
+func (s *Service) findPage(ctx context.Context, req *apiv1.FindListingsRequest, maxReads int) (*apiv1.FindListingsResponse, error) {
 	f, err := parseFilter(req)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.awaitSize(ctx, f.after.size); err != nil {
-		return nil, status.Errorf(codes.Unavailable, "after: the last page was read at ledger size %d, and this node has size %d; try again, ask another node, or start again without a cursor", f.after.size, s.checker.Load().Head.Size)
+	if err := s.awaitSize(ctx, f.after.ledgerSize); err != nil {
+		return nil, status.Errorf(codes.Unavailable, "after: the last page was read at ledger size %d, and this node has size %d; try again, ask another node, or start again without a cursor", f.after.ledgerSize, s.checker.Load().Head.Size)
 	}
 	for {
 		view := s.checker.Load()
 		if view.Head.Size == 0 {
 			return nil, serving.ErrNoState
 		}
-		p := &page{listingFilter: f, view: view, now: max(s.Now().UnixMilli(), view.Time), reads: reads}
-		out, err := p.read(s.store.Reader())
+		p := &pageBuilder{listingFilter: f, view: view, now: max(s.Now().UnixMilli(), view.Time), maxReads: maxReads}
+		resp, err := p.read(s.store.Reader())
 		switch {
 		case err == nil:
-			return out, nil
+			return resp, nil
 		case !errors.Is(err, store.ErrVersionGone):
 			return nil, env.InternalError(err)
 		case s.checker.Load() == view:
@@ -109,99 +110,98 @@ func (f *listingFilter) keyMatches(k *risk.ListingKey) bool {
 		(f.req.Code == nil || uint32(k.Code) == *f.req.Code)
 }
 
-// matches reports whether the fields of a listing that are not in its key pass the filter. It does not look
-// at the state.
-func (f *listingFilter) matches(standing *risk.Standing, now int64) bool {
-	l := &standing.Listing
+// matches applies the parts of the filter that need the full record, except for the list of states.
+func (f *listingFilter) matches(record *risk.Standing, now int64) bool {
+	l := &record.Listing
 	end := l.Item.Expiry
 	if l.EndedAt != 0 {
 		end = min(end, l.EndedAt)
 	}
-	return (len(f.states) > 0 || f.req.Ended || standing.ActiveAt(now)) &&
+	return (len(f.states) > 0 || f.req.Ended || record.ActiveAt(now)) &&
 		(f.req.EndsBeforeMs == 0 || end < f.req.EndsBeforeMs) &&
 		l.ChangedAt >= f.req.ChangedSinceMs &&
-		(f.req.Epoch == 0 || uint32(standing.Body.Epoch) == f.req.Epoch)
+		(f.req.Epoch == 0 || uint32(record.Body.Epoch) == f.req.Epoch)
 }
 
-// page is a page of listings. All listings of a page are from one version of the state.
-type page struct {
+// pageBuilder builds one page from a single version of the state.
+type pageBuilder struct {
 	listingFilter
-	view  *check.View
-	now   int64
-	reads int // the maximum number of records to read for this page
+	view     *check.View
+	now      int64
+	maxReads int
 
-	out            apiv1.FindListingsResponse
-	bytes          int
-	weighedSubject store.Key   // the subject whose listings are in weight
-	weight         risk.Weight // the combined weight of all listings of that subject
+	resp           apiv1.FindListingsResponse
+	size           int
+	weighedSubject store.Key   // cache key for weight
+	weight         risk.Weight // combined weight of weighedSubject's listings
 }
 
-func (p *page) read(r *store.Reader) (*apiv1.FindListingsResponse, error) {
+func (p *pageBuilder) read(r *store.Reader) (*apiv1.FindListingsResponse, error) {
 	lastKey := p.after.key
 	started := time.Now()
-	isEnd, err := r.Behind(p.view.Version, lastKey, p.kind, func(place *store.Place) (bool, error) {
-		if int(p.out.Read) >= p.reads || p.out.Read > 0 && time.Since(started) >= maxPageTime {
+	isEnd, err := r.Behind(p.view.Version, lastKey, p.kind, func(pos *store.Place) (bool, error) {
+		if int(p.resp.Read) >= p.maxReads || p.resp.Read > 0 && time.Since(started) >= maxPageTime {
 			return false, nil
 		}
-		p.out.Read++
-		if p.keyMatches(&place.Key) {
-			if isFull, err := p.add(place); err != nil || isFull {
+		p.resp.Read++
+		if p.keyMatches(&pos.Key) {
+			if isFull, err := p.add(pos); err != nil || isFull {
 				return false, err
 			}
 		}
-		lastKey = place.Key
+		lastKey = pos.Key
 		return true, nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	if !isEnd {
-		p.out.Next = cursor{p.view.Head.Size, lastKey}.String()
+		p.resp.Next = cursor{p.view.Head.Size, lastKey}.String()
 	}
-	p.out.Head = wire.Head(p.view.Head)
-	return &p.out, nil
+	p.resp.Head = wire.Head(p.view.Head)
+	return &p.resp, nil
 }
 
-// add adds a listing to the page if it passes the filter. If the page has no space for it, add returns true, and the
-// listing begins the next page.
-func (p *page) add(place *store.Place) (isFull bool, err error) {
-	standing, err := place.Listing()
+// add adds a listing to the page if it matches the filter. If the page is full, add returns true,
+// and the listing starts the next page.
+func (p *pageBuilder) add(pos *store.Place) (isFull bool, err error) {
+	record, err := pos.Listing()
 	if err != nil {
 		return false, err
 	}
-	p.out.Read++
-	if !p.matches(standing, p.now) {
+	p.resp.Read++
+	if !p.matches(record, p.now) {
 		return false, nil
 	}
-	state, err := p.stateOf(place, standing)
+	state, err := p.listingState(pos, record)
 	if err != nil || len(p.states) > 0 && !slices.Contains(p.states, state) {
 		return false, err
 	}
-	if len(p.out.Listings) >= p.limit || p.bytes >= maxPageBytes {
+	if len(p.resp.Listings) >= p.limit || p.size >= maxPageBytes {
 		return true, nil
 	}
-	message := wire.Listing(standing, p.now)
+	message := wire.Listing(record, p.now)
 	message.State = state.String()
-	p.bytes += message.SizeVT()
-	p.out.Listings = append(p.out.Listings, message)
+	p.size += message.SizeVT()
+	p.resp.Listings = append(p.resp.Listings, message)
 	return false, nil
 }
 
-// stateOf returns the same state as [Service.Listings]. The state depends on the other listings of
-// the subject.
-func (p *page) stateOf(place *store.Place, standing *risk.Standing) (risk.ListingState, error) {
-	subject := store.Key{Kind: place.Key.Kind, Token: place.Key.Token}
+// listingState computes a listing's state the same way as [Service.Listings], taking the subject's
+// other listings into account.
+func (p *pageBuilder) listingState(pos *store.Place, record *risk.Standing) (risk.ListingState, error) {
+	subject := store.Key{Kind: pos.Key.Kind, Token: pos.Key.Token}
 	if subject != p.weighedSubject {
-		found, err := place.Subject(standing, p.now)
+		subjectListings, err := pos.Subject(record, p.now)
 		if err != nil {
 			return 0, err
 		}
-		p.out.Read += uint32(len(found))
-		listings := make([]*risk.Standing, len(found))
-		for i := range found {
-			listings[i] = &found[i]
+		p.resp.Read += uint32(len(subjectListings))
+		listings := make([]*risk.Standing, len(subjectListings))
+		for i := range subjectListings {
+			listings[i] = &subjectListings[i]
 		}
 		p.weighedSubject, p.weight = subject, p.view.Policy().Weigh(p.now, listings)
 	}
-	return p.weight.StateOf(standing, p.now), nil
+	return p.weight.StateOf(record, p.now), nil
 }

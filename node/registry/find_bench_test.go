@@ -7,16 +7,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkFindPage measures the cost of a page at a node with 200,000 listings, of which few or all pass
-// the filter. The results show how long a search can keep a processor from checks, and how fast a client
+// BenchmarkFindPage measures the cost of one page over 200,000 listings, with filters that match
+// none, few or all. It shows how long a search competes with checks for CPU, and how fast a client
 // can read the whole list.
 func BenchmarkFindPage(b *testing.B) {
-	const listings = 200_000
+	const listingCount = 200_000
 	service := newTestService(b)
-	for from := 0; from < listings; from += risk.MaxItems {
-		var batch []newListing
+	for from := 0; from < listingCount; from += risk.MaxItems {
+		var batch []listingSpec
 		for n := from; n < from+risk.MaxItems; n++ {
-			batch = append(batch, newListing{subject: n, code: uint16(1 + n%500)})
+			batch = append(batch, listingSpec{subject: n, code: uint16(1 + n%500)})
 		}
 		service.reportListings(service.Members[0], batch...)
 	}
@@ -29,18 +29,18 @@ func BenchmarkFindPage(b *testing.B) {
 		"match=all,limit=1000": {},
 	} {
 		b.Run(name, func(b *testing.B) {
-			read := 0
+			recordsRead := 0
 			for b.Loop() {
 				page, err := service.findPage(b.Context(), req, maxPageReads)
 				if err != nil {
 					b.Fatal(err)
 				}
-				read += int(page.Read)
+				recordsRead += int(page.Read)
 				if req.After = page.Next; page.Next == "" || len(page.Listings) > 0 && req.Limit == 50 {
 					req.After = ""
 				}
 			}
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(read), "ns/record")
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(recordsRead), "ns/record")
 		})
 	}
 }

@@ -1,5 +1,5 @@
-// Package registry reads the replicated state for people and programs: the network and its institutions,
-// listings, rule sets, policy and protections.
+// Package registry serves read-only queries on the replicated state: the network and its
+// institutions, blacklist listings, rule sets, the policy and protected subjects.
 package registry
 
 import (
@@ -21,32 +21,33 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Service reads the replicated state for people and programs.
+// Service implements the Registry API.
 type Service struct {
 	apiv1.UnimplementedRegistryServer
 	*env.Env
-	store   *store.Store
-	checker *check.Checker
-	hasLeft func() error
+	store         *store.Store
+	checker       *check.Checker
+	membershipErr func() error
 }
 
-// New returns the service of a node. hasLeft returns an error if the node's institution has left the network.
-func New(e *env.Env, st *store.Store, checker *check.Checker, hasLeft func() error) *Service {
-	return &Service{Env: e, store: st, checker: checker, hasLeft: hasLeft}
+// New returns a Service. membershipErr returns an error if the node's institution has left the
+// network.
+func New(e *env.Env, st *store.Store, checker *check.Checker, membershipErr func() error) *Service {
+	return &Service{Env: e, store: st, checker: checker, membershipErr: membershipErr}
 }
 
-// validateExport refuses an export to the node's own institution if it has left the network, so that it cannot take the
-// whole list with it.
-func (s *Service) validateExport(ctx context.Context) error {
-	leftErr := s.hasLeft()
+// authorizeExport denies bulk reads to the node's institution once it has left the network, so that
+// it cannot walk away with the whole blacklist.
+func (s *Service) authorizeExport(ctx context.Context) error {
+	leftErr := s.membershipErr()
 	if leftErr == nil || s.Caller(ctx).Institution != s.Institution() {
 		return nil
 	}
 	return status.Error(codes.PermissionDenied, leftErr.Error())
 }
 
-// awaitSize waits until this node has applied at least size leaves of the ledger, but not longer than
-// limits.size_wait.
+// awaitSize waits until this node has applied size ledger entries, or until limits.size_wait has
+// passed.
 func (s *Service) awaitSize(ctx context.Context, size uint64) error {
 	return serving.AwaitSize(ctx, s.checker, size, s.Config.Limits.SizeWait)
 }
@@ -54,11 +55,11 @@ func (s *Service) awaitSize(ctx context.Context, size uint64) error {
 // Network describes the network and its nodes.
 func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.NetworkResponse, error) {
 	st := s.store
-	net, err := st.Network()
+	network, err := st.Network()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	if net == nil {
+	if network == nil {
 		return nil, status.Error(codes.Unavailable, "no network has been founded or joined here yet")
 	}
 	nodes, err := st.Nodes()
@@ -70,8 +71,8 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 		return nil, env.InternalError(err)
 	}
 	view := s.checker.Load()
-	response := &apiv1.NetworkResponse{NetworkId: net.ID[:], Name: net.Name, Origin: net.Origin,
-		Protocol: net.Protocol, Threshold: uint32(net.Threshold), Hub: net.Hub.String(),
+	response := &apiv1.NetworkResponse{NetworkId: network.ID[:], Name: network.Name, Origin: network.Origin,
+		Protocol: network.Protocol, Threshold: uint32(network.Threshold), Hub: network.Hub.String(),
 		TimeMs: view.Time, Head: wire.Head(view.Head)}
 	for _, e := range epochs.Live {
 		response.Epochs = append(response.Epochs, uint32(e.Epoch))
@@ -83,7 +84,7 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 	return response, nil
 }
 
-// Listings returns all listings of a subject.
+// Listings returns all listings about one subject, such as a phone number.
 func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*apiv1.ListingsResponse, error) {
 	kind, err := risk.ParseKind(req.Kind)
 	if err != nil {
@@ -106,13 +107,13 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if len(wantedToken.Token) != len(risk.Token{}) {
 			return nil, status.Error(codes.InvalidArgument, "tokens: a token has 16 bytes")
 		}
-		found, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
+		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
 		var standings []*risk.Standing
-		for i := range found {
-			standings = append(standings, &found[i])
+		for i := range records {
+			standings = append(standings, &records[i])
 		}
 		weight := view.Policy().Weigh(now, standings)
 		for _, standing := range standings {
@@ -121,7 +122,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 			if message.Why, err = reader.Why(view.Version, &standing.Listing); err != nil {
 				return nil, env.InternalError(err)
 			}
-			if message.Findings, err = findingsOf(reader, view.Version, standing.Listing.ID); err != nil {
+			if message.Findings, err = readFindings(reader, view.Version, standing.Listing.ID); err != nil {
 				return nil, env.InternalError(err)
 			}
 			response.Listings = append(response.Listings, message)
@@ -130,20 +131,20 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 	return response, nil
 }
 
-func findingsOf(r *store.Reader, version uint64, id risk.ListingID) (list []*apiv1.Finding, err error) {
-	found, err := r.FindingsOf(version, id)
-	for _, result := range slices.Sorted(maps.Keys(found)) {
-		list = append(list, &apiv1.Finding{Result: result.String(), Institutions: found[result]})
+func readFindings(r *store.Reader, version uint64, id risk.ListingID) (findings []*apiv1.Finding, err error) {
+	counts, err := r.FindingsOf(version, id)
+	for _, result := range slices.Sorted(maps.Keys(counts)) {
+		findings = append(findings, &apiv1.Finding{Result: result.String(), Institutions: counts[result]})
 	}
-	return list, err
+	return findings, err
 }
 
-// ExportListings streams listings in the order of their reports.
+// ExportListings streams listings in the order in which they were reported.
 func (s *Service) ExportListings(req *apiv1.ExportListingsRequest, stream grpc.ServerStreamingServer[apiv1.Listing]) error {
-	if err := s.validateExport(stream.Context()); err != nil {
+	if err := s.authorizeExport(stream.Context()); err != nil {
 		return err
 	}
-	if err := wire.KnownFieldsOnly(req); err != nil { // a field that this node does not know may leave out listings, and an import of the export would end them
+	if err := wire.KnownFieldsOnly(req); err != nil { // ignoring an unknown filter would export the wrong set
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
 	reporter, err := env.ParseOptional(req.Reporter, env.ParseReporter)
@@ -153,12 +154,12 @@ func (s *Service) ExportListings(req *apiv1.ExportListingsRequest, stream grpc.S
 	isWanted := func(l *risk.Listing) bool { return req.Reporter == "" || l.Reporter == reporter }
 	ctx, stop := context.WithCancel(stream.Context())
 	defer stop()
-	list, done := make(chan *apiv1.Listing, exportBuffer), make(chan error, 1)
+	listings, done := make(chan *apiv1.Listing, exportBuffer), make(chan error, 1)
 	go func() {
-		defer close(list)
-		done <- s.export(ctx, req.Ended, isWanted, list)
+		defer close(listings)
+		done <- s.export(ctx, req.Ended, isWanted, listings)
 	}()
-	for listing := range list {
+	for listing := range listings {
 		if err := stream.Send(listing); err != nil {
 			return err
 		}
@@ -166,27 +167,26 @@ func (s *Service) ExportListings(req *apiv1.ExportListingsRequest, stream grpc.S
 	return <-done
 }
 
-// These limits apply to the client of an export. The scan is at most exportBuffer listings ahead of
-// the client. It ends if the client takes no listing for exportTimeout, because a scan keeps an old
-// version of the state and everything that was replaced since.
+// An export scans at most exportBuffer listings ahead of the client. It is aborted if the client
+// reads nothing for exportTimeout, because a running scan pins an old version of the state.
 const (
 	exportBuffer  = 256
 	exportTimeout = time.Minute
 )
 
-func (s *Service) export(ctx context.Context, ended bool, isWanted func(*risk.Listing) bool, list chan<- *apiv1.Listing) error {
+func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*risk.Listing) bool, out chan<- *apiv1.Listing) error {
 	view := s.checker.Load()
 	now := max(s.Now().UnixMilli(), view.Time)
 	timeout := time.NewTimer(exportTimeout)
 	defer timeout.Stop()
-	isExported := func(l *risk.Listing) bool { return isWanted(l) && (ended || l.ActiveAt(now)) }
+	isExported := func(l *risk.Listing) bool { return isWanted(l) && (includeEnded || l.ActiveAt(now)) }
 	return s.store.Export(ctx, isExported, func(standing *risk.Standing) error {
-		if !ended && !standing.ActiveAt(now) { // it takes effect later
+		if !includeEnded && !standing.ActiveAt(now) { // not in effect yet
 			return nil
 		}
 		timeout.Reset(exportTimeout)
 		select {
-		case list <- wire.Listing(standing, now):
+		case out <- wire.Listing(standing, now):
 			return nil
 		case <-timeout.C:
 			return status.Errorf(codes.DeadlineExceeded, "export: the client has read nothing for %s; write the export to a file first", exportTimeout)
@@ -196,7 +196,7 @@ func (s *Service) export(ctx context.Context, ended bool, isWanted func(*risk.Li
 	})
 }
 
-// RuleSets returns all rule sets, and which is active.
+// RuleSets returns all rule sets and reports which is active.
 func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.RuleSetsResponse, error) {
 	sets, err := s.store.RuleSets()
 	if err != nil {
@@ -206,7 +206,7 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	force, err := s.store.RulesForce()
+	activation, err := s.store.RulesForce()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
@@ -214,12 +214,12 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: force.Since, TookBack: force.TookBack, MayStop: staged.ActiveStopLimit}
+	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
 		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimit, SinceMs: staged.Since, Institutions: staged.Institutions}
 	}
-	for _, o := range s.checker.RulesOff() {
-		response.Off = append(response.Off, &apiv1.RuleOff{Rule: o.Rule, UntilMs: o.Until})
+	for _, off := range s.checker.RulesOff() {
+		response.Off = append(response.Off, &apiv1.RuleOff{Rule: off.Rule, UntilMs: off.Until})
 	}
 	for _, set := range sets {
 		response.RuleSets = append(response.RuleSets, ruleSetMessage(set))
@@ -244,20 +244,20 @@ func (s *Service) RuleSource(_ context.Context, req *apiv1.RuleSourceRequest) (*
 	return &apiv1.RuleSourceResponse{Source: source, RuleSet: ruleSetMessage(set)}, nil
 }
 
-// Policy returns the active policy, and the policy that was active before.
+// Policy returns the active policy and its predecessor.
 func (s *Service) Policy(context.Context, *apiv1.PolicyRequest) (*apiv1.PolicyResponse, error) {
-	out := &apiv1.PolicyResponse{Policy: s.checker.Load().Policy().Encode()}
+	response := &apiv1.PolicyResponse{Policy: s.checker.Load().Policy().Encode()}
 	former, err := s.store.FormerPolicy()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	if former != nil {
-		out.Former, out.TakenBack = former.Policy.Encode(), former.RolledBack
+		response.Former, response.TakenBack = former.Policy.Encode(), former.RolledBack
 	}
-	return out, nil
+	return response, nil
 }
 
-// Lives returns the longest allowed duration of listings for each risk type.
+// Lives returns the maximum lifetime of a listing for each risk code.
 func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesResponse, error) {
 	lives, err := s.store.Lives()
 	if err != nil {
@@ -270,7 +270,7 @@ func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesRespo
 	return response, nil
 }
 
-// Protections returns all protections of subjects.
+// Protections returns the subjects that are protected from being blocked by reports alone.
 func (s *Service) Protections(context.Context, *apiv1.ProtectionsRequest) (*apiv1.ProtectionsResponse, error) {
 	view := s.checker.Load()
 	list, _, err := s.store.Protections()
@@ -287,7 +287,7 @@ func (s *Service) Protections(context.Context, *apiv1.ProtectionsRequest) (*apiv
 	return response, nil
 }
 
-// Institutions returns all institutions with their keys and how reliable their reports were.
+// Institutions returns all institutions, with their keys and the track record of their reports.
 func (s *Service) Institutions(context.Context, *apiv1.InstitutionsRequest) (*apiv1.InstitutionsResponse, error) {
 	institutions, err := s.store.Institutions()
 	if err != nil {
@@ -306,23 +306,23 @@ func (s *Service) Institutions(context.Context, *apiv1.InstitutionsRequest) (*ap
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	reputationOf := map[risk.ID]risk.Reputation{}
+	reputationByReporter := map[risk.ID]risk.Reputation{}
 	for _, r := range reputations {
-		reputationOf[r.Reporter] = *r
+		reputationByReporter[r.Reporter] = *r
 	}
 	policy := s.checker.Load().Policy()
 	response := &apiv1.InstitutionsResponse{}
-	for _, i := range institutions {
-		r := reputationOf[i.Reporter]
-		response.Institutions = append(response.Institutions, &apiv1.Institution{Reporter: i.Reporter.String(), Role: i.Role.String(),
-			Commitment: i.Commitment[:], Keys: uint32(i.Keys), AdmittedAtMs: i.AdmittedAt, AuthorKeys: byReporter[i.Reporter],
-			Stage: i.Stage.String(), Purposes: i.Purposes.String(),
+	for _, inst := range institutions {
+		r := reputationByReporter[inst.Reporter]
+		response.Institutions = append(response.Institutions, &apiv1.Institution{Reporter: inst.Reporter.String(), Role: inst.Role.String(),
+			Commitment: inst.Commitment[:], Keys: uint32(inst.Keys), AdmittedAtMs: inst.AdmittedAt, AuthorKeys: byReporter[inst.Reporter],
+			Stage: inst.Stage.String(), Purposes: inst.Purposes.String(),
 			Reported: r.Reported, Errors: r.Errors, Good: r.GoodReports(), Precision: uint32(policy.Precision(r))})
 	}
 	return response, nil
 }
 
-// Revocations returns the certificates that were revoked.
+// Revocations returns the revoked certificates.
 func (s *Service) Revocations(context.Context, *apiv1.RevocationsRequest) (*apiv1.RevocationsResponse, error) {
 	list, err := s.store.Revocations()
 	if err != nil {

@@ -21,7 +21,7 @@ type testService struct {
 	*ledgertest.Ledger
 	*Service
 	t      testing.TB
-	source risk.Origin // of new listings; zero means the reporter's own cases
+	source risk.Origin // source of new listings; zero means the reporter itself
 }
 
 func newTestService(t testing.TB) *testService {
@@ -32,7 +32,7 @@ func newTestService(t testing.TB) *testService {
 	if err != nil {
 		t.Fatal(err)
 	}
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.Cut) { checker.Absorb(serving.BatchOf(cut)) }})
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(tx store.Cut) { checker.Absorb(serving.BatchOf(tx)) }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Tokens serves token keys to the programs of institutions that this node serves, and to the auditor.
+// Tokens serves the keys with which clients hash identifiers into tokens. Its callers are the
+// institutions that this node serves, and auditors.
 type Tokens struct {
 	apiv1.UnimplementedTokensServer
 	*env.Env
@@ -17,12 +18,12 @@ type Tokens struct {
 	keys  *serving.Keys
 }
 
-// NewTokens returns the service for a node's token keys.
+// NewTokens returns a Tokens service.
 func NewTokens(e *env.Env, st *store.Store, keys *serving.Keys) *Tokens {
 	return &Tokens{Env: e, store: st, keys: keys}
 }
 
-// Keyring returns the keys of the epochs in use.
+// Keyring returns the keys currently in use. There are two during a key rotation.
 func (t *Tokens) Keyring(ctx context.Context, _ *apiv1.KeyringRequest) (*apiv1.KeyringResponse, error) {
 	response, err := t.keys.Keyring(t.store, t.Caller(ctx).Institution == t.Institution())
 	if err != nil {

@@ -7,18 +7,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// undoFacts is the part of a [changeReader] that collects the facts that a person needs before an
-// undo.
-type undoFacts struct {
+// undoPreview is the part of a [changeReader] that collects what a user should know before undoing
+// a range of the ledger. The reporter is the institution whose blacklist changes would be undone.
+type undoPreview struct {
 	from, to      uint64
-	otherReporter risk.ID                 // another reporter that has changed listings in the range
-	olderListings map[risk.ListingID]bool // older listings that commands in the range have changed
+	otherReporter risk.ID                 // another reporter with changes in the range, if any
+	olderListings map[risk.ListingID]bool // created before the range but changed within it
 
-	reputation, reputationAfterUndo risk.Reputation // of the reporter, before and after an undo
+	reputation, reputationAfterUndo risk.Reputation // the reporter's
 }
 
-// repeatedListings returns the listings that a command has reported again without a change, if they were
-// made or changed in the range.
+// repeatedListings returns the listings that a command re-reported unchanged. It includes only
+// listings that were created or changed in the range.
 func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes []*apiv1.ListingChange) {
 	for _, outcome := range outcomes {
 		if outcome.Status != risk.Unchanged && outcome.Status != risk.Extended {
@@ -31,31 +31,32 @@ func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes [
 	return changes
 }
 
-// readExtension returns the listings of the range that an extension has reported again, or nil if there are none.
-// The command does not name its source, so the source is read from a listing.
-func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, p *risk.Extend) (*apiv1.ListChangesResponse, error) {
-	part := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(p, leaf.Outcomes))}
-	if len(part.Changes) == 0 {
+// readExtension is like repeatedListings for a command that extends listings. It returns nil if
+// there are no such listings. The command does not record its source, so that is read from the
+// first listing.
+func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend *risk.Extend) (*apiv1.ListChangesResponse, error) {
+	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(extend, leaf.Outcomes))}
+	if len(msg.Changes) == 0 {
 		return nil, nil
 	}
-	listings, err := reader.store.ListingRecords(p.Listings[:1])
+	listings, err := reader.store.ListingRecords(extend.Listings[:1])
 	if err != nil {
 		return nil, err
 	}
-	if l := listings[0]; l != nil {
-		part.Source = markOf(l.Item.Origin)
+	if listing := listings[0]; listing != nil {
+		msg.Source = originLabel(listing.Item.Origin)
 	}
-	return part, nil
+	return msg, nil
 }
 
-// recordForUndo records a listing as older if it was made before the range. Otherwise it adds the effect that an undo
-// of the listing would have on the reporter's reputation.
-func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, l *risk.Listing) {
-	switch isFirstOfCase := l.Case == nil || len(l.Case.Members) == 0 || l.Case.ID() == l.ID; {
-	case l.ID.Leaf < reader.from:
-		reader.olderListings[l.ID] = true
+// recordForUndo adds a listing to olderListings if it predates the range. Otherwise it applies the
+// effect of undoing the listing to reputationAfterUndo.
+func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, listing *risk.Listing) {
+	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
+	case listing.ID.Leaf < reader.from:
+		reader.olderListings[listing.ID] = true
 	case isFirstOfCase && change.EndedBy == "" && change.WordsLeaf < reader.to:
-		reader.reputationAfterUndo = reader.reputationAfterUndo.AfterUndo(l, reader.Now().UnixMilli())
+		reader.reputationAfterUndo = reader.reputationAfterUndo.AfterUndo(listing, reader.Now().UnixMilli())
 	}
 }
 
@@ -65,7 +66,7 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp := &apiv1.ListChangesResponse{LeftOut: reader.leftOut}
+	resp := &apiv1.ListChangesResponse{LeftOut: reader.skippedCount}
 	if !reader.otherReporter.IsZero() {
 		resp.OtherReporter = reader.otherReporter.String()
 	}
@@ -75,16 +76,17 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 	return resp, nil
 }
 
-// sourceMark returns a text that differs between the lists of a reporter. The names of the lists are not in the ledger.
-func sourceMark(command *risk.Command) string {
+// sourceLabel returns an opaque label for the source list that a command was imported from. The
+// list's real name is not in the ledger.
+func sourceLabel(command *risk.Command) string {
 	for _, item := range command.Items {
 		if item.Op == risk.ItemPublish {
-			return markOf(item.Origin)
+			return originLabel(item.Origin)
 		}
 	}
 	return ""
 }
 
-func markOf(origin risk.Origin) string {
+func originLabel(origin risk.Origin) string {
 	return origin.Kind.String() + " " + hex.EncodeToString(origin.Ref[:])
 }
