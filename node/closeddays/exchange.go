@@ -12,21 +12,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution's closed days (days whose payment totals are final) are stored at all of its nodes and at
-// the hub's nodes. So a node asks each other node whether that node stores them. Once after each start, it
-// then fetches the days that this node lacks, for example because its disk is new. It also sends the days
-// that the other node lacks, for example because that node was down.
+// A closed day holds an institution's final payment totals for one day. It is stored on all of that
+// institution's nodes, and on the nodes of the hub, the network's clearing house.
+//
+// Each node periodically contacts every other node. If the peer accepts this institution's days,
+// the node sends it the days that it is missing. Once per start, the node also fetches the days
+// that it is missing itself, for example after a disk replacement.
 
 const (
-	retryInterval    = time.Minute // between attempts to reach a node that does not answer
-	exchangeInterval = time.Hour   // between two exchanges with a node, whose disk may be new
+	retryInterval    = time.Minute // after a failed exchange
+	exchangeInterval = time.Hour   // after a successful exchange
 	callTimeout      = 10 * time.Second
 )
 
-// exchangeState is the state of the exchange with another node.
 type exchangeState struct {
-	next    time.Time // no exchange before this time
-	fetched bool      // this node has fetched days since its start
+	nextAt     time.Time
+	hasFetched bool // days were fetched from this peer since startup
 }
 
 // Run exchanges days with other nodes until the context ends.
@@ -53,122 +54,124 @@ func (k *Keeper) exchangeAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, record := range nodes {
-		if record.Node == k.ID || ctx.Err() != nil {
+	for _, peer := range nodes {
+		if peer.Node == k.ID || ctx.Err() != nil {
 			continue
 		}
-		exchange := k.exchanges[record.Node]
+		exchange := k.exchanges[peer.Node]
 		if exchange == nil {
 			exchange = &exchangeState{}
-			k.exchanges[record.Node] = exchange
+			k.exchanges[peer.Node] = exchange
 		}
 		if hasNewDays {
-			exchange.next = time.Time{}
+			exchange.nextAt = time.Time{}
 		}
-		if now.Before(exchange.next) {
+		if now.Before(exchange.nextAt) {
 			continue
 		}
-		switch err := k.exchangeWith(ctx, record, exchange); status.Code(err) {
+		switch err := k.exchangeWith(ctx, peer, exchange); status.Code(err) {
 		case codes.OK:
-			exchange.next = now.Add(exchangeInterval)
-		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member's node, or a node of an older version
-			exchange.next = now.Add(exchangeInterval)
+			exchange.nextAt = now.Add(exchangeInterval)
+		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member's node, or an older release
+			exchange.nextAt = now.Add(exchangeInterval)
 		default:
-			k.Log.Debug("closed days wait for a node", "node", record.Name, "error", err)
+			k.Log.Debug("closed days wait for a node", "node", peer.Name, "error", err)
 		}
 	}
 	return nil
 }
 
-// exchangeWith exchanges days with a node. The first request names no day, because another member's node must not learn
-// when this institution closes its days.
+// exchangeWith exchanges days with one peer. It starts with an empty probe, so that another
+// member's node does not learn when this institution closes its days.
 func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, exchange *exchangeState) error {
 	conn, err := k.Dial(node)
 	if err != nil {
 		return err
 	}
-	service := apiv1.NewFiguresClient(conn)
-	if _, err := offerDays(ctx, service, nil); err != nil {
+	client := apiv1.NewFiguresClient(conn)
+	if _, err := offerDays(ctx, client, nil); err != nil {
 		return err
 	}
 	tomorrow := k.Now().AddDate(0, 0, 1)
-	if !exchange.fetched {
-		if err := k.fetchAll(ctx, service, node.Institution, tomorrow); err != nil {
+	if !exchange.hasFetched {
+		if err := k.fetchAll(ctx, client, node.Institution, tomorrow); err != nil {
 			return err
 		}
-		exchange.fetched = true
+		exchange.hasFetched = true
 	}
-	files, err := k.days.newest(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())
+	files, err := k.days.latestVersions(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())
 	if err != nil {
 		return err
 	}
-	for part := range slices.Chunk(files, maxDaysAtOnce) {
-		if err := k.send(ctx, service, part); err != nil {
+	for chunk := range slices.Chunk(files, maxDaysPerRequest) {
+		if err := k.send(ctx, client, chunk); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// send offers days to another node, and sends the days that the other node lacks.
-func (k *Keeper) send(ctx context.Context, service apiv1.FiguresClient, files []dayFile) error {
-	var offer []*apiv1.ClosedDay
+// send offers days to a peer without their contents, and then sends the days that the peer asks
+// for.
+func (k *Keeper) send(ctx context.Context, client apiv1.FiguresClient, files []dayFile) error {
+	var headers []*apiv1.ClosedDay
 	for _, file := range files {
 		if day := k.days.read(file); day != nil {
 			day.Sealed = nil
-			offer = append(offer, day)
+			headers = append(headers, day)
 		}
 	}
-	wanted, err := offerDays(ctx, service, offer)
+	wanted, err := offerDays(ctx, client, headers)
 	for _, i := range wanted {
-		if err == nil && int(i) < len(offer) {
-			if day := k.days.read(files[slices.IndexFunc(files, func(f dayFile) bool { return f.date == offer[i].Date })]); day != nil {
-				_, err = offerDays(ctx, service, []*apiv1.ClosedDay{day})
+		if err == nil && int(i) < len(headers) {
+			if day := k.days.read(files[slices.IndexFunc(files, func(f dayFile) bool { return f.date == headers[i].Date })]); day != nil {
+				_, err = offerDays(ctx, client, []*apiv1.ClosedDay{day})
 			}
 		}
 	}
 	return err
 }
 
-// offerDays offers days to another node. wanted has the indexes of the days whose content the node
-// lacks.
-func offerDays(ctx context.Context, service apiv1.FiguresClient, days []*apiv1.ClosedDay) (wanted []uint32, err error) {
+// offerDays offers days to a peer, and returns the indexes of the days whose contents the peer
+// needs.
+func offerDays(ctx context.Context, client apiv1.FiguresClient, days []*apiv1.ClosedDay) (wanted []uint32, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	out, err := service.KeepDays(ctx, &apiv1.KeepDaysRequest{Days: days})
-	return out.GetWanted(), err
+	resp, err := client.KeepDays(ctx, &apiv1.KeepDaysRequest{Days: days})
+	return resp.GetWanted(), err
 }
 
-// fetchAll fetches the days of all years up to the given day, because reports have totals since launch.
-func (k *Keeper) fetchAll(ctx context.Context, service apiv1.FiguresClient, nodeInstitution string, last time.Time) error {
-	for ; last.Format(time.DateOnly) >= risk.EarlierTotalsDate; last = last.AddDate(0, 0, -maxDaySpan) {
-		if err := k.fetch(ctx, service, nodeInstitution, last.AddDate(0, 0, 1-maxDaySpan).Format(time.DateOnly), last.Format(time.DateOnly)); err != nil {
+// fetchAll fetches all days up to end. It goes back to the very beginning, because reports include
+// totals since launch.
+func (k *Keeper) fetchAll(ctx context.Context, client apiv1.FiguresClient, peerInstitution string, end time.Time) error {
+	for ; end.Format(time.DateOnly) >= risk.EarlierTotalsDate; end = end.AddDate(0, 0, -maxDaySpan) {
+		if err := k.fetch(ctx, client, peerInstitution, end.AddDate(0, 0, 1-maxDaySpan).Format(time.DateOnly), end.Format(time.DateOnly)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// fetch stores the days that this node lacks and another node has. It accepts all days from the institution's own
-// nodes, and only the institution's own days from the hub's nodes.
-func (k *Keeper) fetch(ctx context.Context, service apiv1.FiguresClient, nodeInstitution, from, until string) error {
-	ownInstitution := k.Institution()
-	for req := (&apiv1.ListDaysRequest{From: from, To: until}); ; {
+// fetch copies the missing days in a date range from a peer. From a peer of another institution, it
+// accepts only this institution's days.
+func (k *Keeper) fetch(ctx context.Context, client apiv1.FiguresClient, peerInstitution, from, to string) error {
+	localInstitution := k.Institution()
+	for req := (&apiv1.ListDaysRequest{From: from, To: to}); ; {
 		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
-		out, err := service.ListDays(callCtx, req)
+		resp, err := client.ListDays(callCtx, req)
 		cancel()
 		if err != nil {
 			return err
 		}
-		for _, day := range out.Days {
-			if nodeInstitution != ownInstitution && day.Institution != ownInstitution || k.validate(0, day) != nil {
+		for _, day := range resp.Days {
+			if peerInstitution != localInstitution && day.Institution != localInstitution || k.validateDay(0, day) != nil {
 				continue
 			}
 			if _, err := k.days.put(day); err != nil {
 				return err
 			}
 		}
-		if req.After = out.Next; req.After == "" {
+		if req.After = resp.Next; req.After == "" {
 			return nil
 		}
 	}

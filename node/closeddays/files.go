@@ -19,39 +19,38 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// dayFiles stores closed days: days whose payment totals are final. Each version of a day has its
-// own file, such as figures/INSTITUTION/2026-12-03.0001. INSTITUTION is a hash of the institution's
-// name. After a crash, a file is complete or missing.
+// dayFiles stores closed days, each holding an institution's final payment totals for one day.
+// Every version of a day is a separate file, such as figures/HASH/2026-12-03.0001, where HASH is
+// derived from the institution's name. Files are written atomically.
 type dayFiles struct {
 	*env.Env
-	mu sync.Mutex // only one day is written at a time
+	mu sync.Mutex // serializes writes
 }
 
 const (
 	maxDayVersion = 9_999
-	maxDayFiles   = 20_000 // for one institution; enough for 50 years
+	maxDayFiles   = 20_000 // per institution; enough for 50 years
 )
 
-// dayFile names the file of one version of a day.
+// dayFile identifies the file of one version of a day.
 type dayFile struct{ date, folder, name string }
 
-// position returns the position of a day in a list, which is ordered by date.
-func (day dayFile) position() string { return day.date + "/" + day.folder }
+// sortKey orders days by date and then by institution. It also serves as the paging cursor.
+func (f dayFile) sortKey() string { return f.date + "/" + f.folder }
 
-func folderOf(institution string) string {
+func folderName(institution string) string {
 	sum := sha256.Sum256([]byte(institution))
 	return fmt.Sprintf("%x", sum[:16])
 }
 
 func (f *dayFiles) dir() string { return filepath.Join(f.Config.Data, "figures") }
 
-// put stores a day. If the day comes without its content, put only reports whether this node needs
-// the content. If two people have closed the same version, put keeps the version that was closed
-// later.
-func (f *dayFiles) put(day *apiv1.ClosedDay) (isWanted bool, err error) {
+// put stores a day. If day has no content, put only reports whether the content is needed. If two
+// users closed the same version, the later submission wins.
+func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	file := dayFile{day.Date, folderOf(day.Institution), fmt.Sprintf("%s.%04d", day.Date, day.Version)}
+	file := dayFile{day.Date, folderName(day.Institution), fmt.Sprintf("%s.%04d", day.Date, day.Version)}
 	if stored := f.read(file); stored != nil && stored.ClosedAtMs >= day.ClosedAtMs {
 		return false, nil
 	}
@@ -75,14 +74,14 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (isWanted bool, err error) {
 	return false, nil
 }
 
-// validateNew refuses a day if a colleague has closed the same version meanwhile. It accepts a
-// repeated request, which has the same closing time, and a version that was only encrypted again
-// for other readers.
+// validateNew rejects a day if another user has already closed the same version. It accepts a
+// retry, which has the same closing time, and a version that was merely re-encrypted for other
+// readers.
 func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, d := range days {
-		file := dayFile{d.Date, folderOf(institution), fmt.Sprintf("%s.%04d", d.Date, d.Version)}
+		file := dayFile{d.Date, folderName(institution), fmt.Sprintf("%s.%04d", d.Date, d.Version)}
 		if stored := f.read(file); stored != nil && !d.Again && stored.ClosedAtMs != d.ClosedAtMs {
 			return status.Errorf(codes.AlreadyExists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to see whether they differ", d.Date)
 		}
@@ -90,8 +89,8 @@ func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) erro
 	return nil
 }
 
-// read returns nil if there is no such day, or if its file is damaged. Nodes that have the day send it again. Until
-// then, the report says that the day is missing.
+// read returns a day, or nil if its file is missing or damaged. A damaged day is eventually resent
+// by another node.
 func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 	data, err := os.ReadFile(filepath.Join(f.dir(), file.folder, file.name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +100,7 @@ func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 	if err == nil {
 		err = day.UnmarshalVT(data)
 	}
-	if err == nil && (day.Date != file.date || folderOf(day.Institution) != file.folder) {
+	if err == nil && (day.Date != file.date || folderName(day.Institution) != file.folder) {
 		err = errors.New("it is of another day or institution")
 	}
 	if err != nil {
@@ -111,9 +110,9 @@ func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 	return day
 }
 
-// newest returns the newest version of each day in a period, in the order of days. Without an
-// institution, it returns the days of all institutions.
-func (f *dayFiles) newest(from, to, institution string) (days []dayFile, err error) {
+// latestVersions returns the latest version of each day in [from, to], sorted by date. An empty
+// institution means all institutions.
+func (f *dayFiles) latestVersions(from, to, institution string) (days []dayFile, err error) {
 	folders, err := os.ReadDir(f.dir())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -122,14 +121,14 @@ func (f *dayFiles) newest(from, to, institution string) (days []dayFile, err err
 		return nil, fmt.Errorf("figures: %w", err)
 	}
 	for _, folder := range folders {
-		if institution != "" && folder.Name() != folderOf(institution) {
+		if institution != "" && folder.Name() != folderName(institution) {
 			continue
 		}
-		files, err := os.ReadDir(filepath.Join(f.dir(), folder.Name())) // in order
+		files, err := os.ReadDir(filepath.Join(f.dir(), folder.Name())) // sorted by name
 		if err != nil {
 			return nil, fmt.Errorf("figures: %w", err)
 		}
-		files = slices.DeleteFunc(files, func(e fs.DirEntry) bool { return len(e.Name()) != len("2026-12-03.0001") }) // files of unfinished writes
+		files = slices.DeleteFunc(files, func(e fs.DirEntry) bool { return len(e.Name()) != len("2026-12-03.0001") }) // skip temporary files
 		for i, file := range files {
 			date, _, _ := strings.Cut(file.Name(), ".")
 			if date >= from && date <= to && (i+1 == len(files) || !strings.HasPrefix(files[i+1].Name(), date+".")) {
@@ -137,6 +136,6 @@ func (f *dayFiles) newest(from, to, institution string) (days []dayFile, err err
 			}
 		}
 	}
-	slices.SortFunc(days, func(a, b dayFile) int { return cmp.Compare(a.position(), b.position()) })
+	slices.SortFunc(days, func(a, b dayFile) int { return cmp.Compare(a.sortKey(), b.sortKey()) })
 	return days, nil
 }

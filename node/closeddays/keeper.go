@@ -1,10 +1,11 @@
-// Package closeddays stores an institution's payment totals for each closed day, which is a day
-// whose totals are final. The hub's nodes store the days of all institutions. The totals are
-// encrypted for their readers, so the nodes cannot read them:
+// Package closeddays stores closed days. A closed day holds an institution's final payment totals
+// for one day. Member nodes store their own institution's days. The nodes of the hub, the network's
+// clearing house, store the days of all institutions. The totals are encrypted, so the nodes cannot
+// read them.
 //
-// - keeper.go: answers calls about days
-// - exchange.go: copies days to the institution's other nodes and to the nodes of the hub
-// - files.go: stores days on disk
+//   - keeper.go: serves the RPCs
+//   - exchange.go: replicates days to the institution's other nodes and to the hub
+//   - files.go: stores days on disk
 package closeddays
 
 import (
@@ -22,13 +23,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// State is the part of the replicated state that closed days need. The store implements it.
+// State is the part of the replicated state that this package needs. The store implements it.
 type State interface {
 	Network() (*risk.Network, error)
-	DayCommitments(each func(*risk.ClosedDay)) error
+	DayCommitments(visit func(*risk.ClosedDay)) error
 }
 
-// Keeper keeps closed days and answers calls about them.
+// Keeper stores closed days and serves the Figures API.
 type Keeper struct {
 	apiv1.UnimplementedFiguresServer
 	*env.Env
@@ -40,43 +41,42 @@ type Keeper struct {
 	exchanges  map[risk.ID]*exchangeState
 }
 
-// New makes a keeper of the days in the node's data directory.
+// New returns a Keeper that stores days in the node's data directory.
 func New(e *env.Env, state State) *Keeper {
 	return &Keeper{Env: e, state: state, days: &dayFiles{Env: e}, wakeSignal: make(chan struct{}, 1), exchanges: map[risk.ID]*exchangeState{}}
 }
 
 const (
-	maxDaysAtOnce = 800
-	// maxDayBytes is enough for 5,000 sums. It is less than the lowest message limit that a node can have.
+	maxDaysPerRequest = 800
+	// maxDayBytes fits 5,000 totals, and is below the lowest configurable message limit.
 	maxDayBytes = 1 << 20
-	maxDaySpan  = 800 // days in one request
-	// maxAnswerBytes is the size at which an answer ends. The caller then asks for the remaining days. It
-	// is less than the lowest message limit of programs.
-	maxAnswerBytes = 2 << 20
+	maxDaySpan  = 800 // widest date range of a request, in days
+	// maxResponseBytes is the page size of ListDays. It is below the clients' lowest message limit.
+	maxResponseBytes = 2 << 20
 )
 
 // KeepDays stores days of the caller's institution. Only the hub's nodes store days of other institutions.
 func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*apiv1.KeepDaysResponse, error) {
-	ownInstitution, caller := k.Institution(), k.Caller(ctx)
-	if caller.Institution != ownInstitution && !k.IsHubNode() {
+	localInstitution, caller := k.Institution(), k.Caller(ctx)
+	if caller.Institution != localInstitution && !k.IsHubNode() {
 		return nil, status.Error(codes.FailedPrecondition, "this node stores only the days of its own institution")
 	}
-	if len(req.Days) > maxDaysAtOnce {
-		return nil, status.Errorf(codes.InvalidArgument, "days: %d are given; at most %d are allowed at a time", len(req.Days), maxDaysAtOnce)
+	if len(req.Days) > maxDaysPerRequest {
+		return nil, status.Errorf(codes.InvalidArgument, "days: %d are given; at most %d are allowed at a time", len(req.Days), maxDaysPerRequest)
 	}
 	for i, day := range req.Days {
-		if err := k.validate(i, day); err != nil {
+		if err := k.validateDay(i, day); err != nil {
 			return nil, err
 		}
 	}
 	if caller.Role != identity.RoleNode {
-		k.closeLock.Lock() // two colleagues can close the same day at once
+		k.closeLock.Lock() // two users may close the same day concurrently
 		defer k.closeLock.Unlock()
 		if err := k.days.validateNew(caller.Institution, req.Days); err != nil {
 			return nil, err
 		}
 	}
-	out := &apiv1.KeepDaysResponse{}
+	resp := &apiv1.KeepDaysResponse{}
 	for i, day := range req.Days {
 		day.Institution = caller.Institution
 		wanted, err := k.days.put(day)
@@ -84,24 +84,24 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 			return nil, err
 		}
 		if wanted {
-			out.Wanted = append(out.Wanted, uint32(i))
+			resp.Wanted = append(resp.Wanted, uint32(i))
 		}
 	}
-	if caller.Institution == ownInstitution && caller.Role != identity.RoleNode {
+	if caller.Institution == localInstitution && caller.Role != identity.RoleNode {
 		k.hasNewDays.Store(true)
 		select {
 		case k.wakeSignal <- struct{}{}:
 		default: // a signal is pending
 		}
 	}
-	return out, nil
+	return resp, nil
 }
 
-// maxUTCOffset is the highest time difference to UTC. In such a time zone, a day ends 14 hours
-// earlier than in UTC.
+// maxUTCOffset is the offset of the earliest time zone. A day cannot have ended anywhere before it
+// ends there.
 const maxUTCOffset = 14 * time.Hour
 
-func (k *Keeper) validate(i int, day *apiv1.ClosedDay) error {
+func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {
 	date, err := time.Parse(time.DateOnly, day.Date)
 	switch {
 	case err != nil:
@@ -120,25 +120,25 @@ func (k *Keeper) validate(i int, day *apiv1.ClosedDay) error {
 
 // IsHubNode reports whether the node belongs to the hub.
 func (k *Keeper) IsHubNode() bool {
-	net, err := k.state.Network()
-	return err == nil && net != nil && k.Config.Reporter == net.Hub.String()
+	network, err := k.state.Network()
+	return err == nil && network != nil && k.Config.Reporter == network.Hub.String()
 }
 
-// ListCommitments returns the hashes of closed days that are in the ledger.
+// ListCommitments returns the hashes of closed days that institutions have published in the ledger.
 func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRequest) (*apiv1.ListCommitmentsResponse, error) {
 	from, to := risk.DayNumber(req.From), risk.DayNumber(req.To)
 	if from == 0 || to < from {
 		return nil, status.Errorf(codes.InvalidArgument, "from: %q and to: %q must be days like 2026-12-03, in order", req.From, req.To)
 	}
-	out := &apiv1.ListCommitmentsResponse{}
+	resp := &apiv1.ListCommitmentsResponse{}
 	if err := k.state.DayCommitments(func(d *risk.ClosedDay) {
 		if d.Day >= from && d.Day <= to {
-			out.Hashes = append(out.Hashes, d.Hash[:])
+			resp.Hashes = append(resp.Hashes, d.Hash[:])
 		}
 	}); err != nil {
 		return nil, env.InternalError(err)
 	}
-	return out, nil
+	return resp, nil
 }
 
 // ListDays returns the newest version of each day in a period. The hub and auditors get the days of all
@@ -160,23 +160,23 @@ func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*api
 	if caller.Role == identity.RoleAuditor && !k.IsHubNode() && caller.Institution != k.Institution() {
 		return nil, status.Error(codes.FailedPrecondition, "this node has only the days of its own institution; name a node of the hub as endpoint in the profile")
 	}
-	files, err := k.days.newest(req.From, req.To, institution)
+	files, err := k.days.latestVersions(req.From, req.To, institution)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	out, size := &apiv1.ListDaysResponse{}, 0
+	resp, size := &apiv1.ListDaysResponse{}, 0
 	for _, file := range files {
-		if file.position() <= req.After {
+		if file.sortKey() <= req.After {
 			continue
 		}
-		if size > maxAnswerBytes {
-			return out, nil
+		if size > maxResponseBytes {
+			return resp, nil
 		}
 		if day := k.days.read(file); day != nil {
-			out.Days, size = append(out.Days, day), size+len(day.Sealed)
+			resp.Days, size = append(resp.Days, day), size+len(day.Sealed)
 		}
-		out.Next = file.position()
+		resp.Next = file.sortKey()
 	}
-	out.Next = ""
-	return out, nil
+	resp.Next = ""
+	return resp, nil
 }

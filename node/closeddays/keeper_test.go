@@ -33,32 +33,33 @@ func callerContext(t *testing.T, institution, role string) context.Context {
 	return context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: institution, Role: role})
 }
 
-// testConn is a connection from the node of an institution to a keeper.
+// testConn is an in-memory connection to a Keeper. Calls appear to come from a node of the
+// institution from.
 type testConn struct {
 	grpc.ClientConnInterface
 	from string
 	to   *Keeper
 }
 
-func (c testConn) Invoke(ctx context.Context, method string, in, out any, _ ...grpc.CallOption) error {
+func (c testConn) Invoke(ctx context.Context, method string, req, reply any, _ ...grpc.CallOption) error {
 	ctx = context.WithValue(ctx, callerKey{}, identity.Identity{Institution: c.from, Role: identity.RoleNode})
 	var answer proto.Message
 	var err error
 	switch path.Base(method) {
 	case "KeepDays":
-		answer, err = c.to.KeepDays(ctx, proto.CloneOf(in.(*apiv1.KeepDaysRequest)))
+		answer, err = c.to.KeepDays(ctx, proto.CloneOf(req.(*apiv1.KeepDaysRequest)))
 	case "ListDays":
-		answer, err = c.to.ListDays(ctx, in.(*apiv1.ListDaysRequest))
+		answer, err = c.to.ListDays(ctx, req.(*apiv1.ListDaysRequest))
 	default:
 		err = status.Error(codes.Unimplemented, method)
 	}
 	if err == nil {
-		proto.Merge(out.(proto.Message), answer)
+		proto.Merge(reply.(proto.Message), answer)
 	}
 	return err
 }
 
-// newTestNodes returns the keepers of four nodes that know each other.
+// newTestNodes returns four connected keepers: two of "member", one of the hub, and one of "other".
 func newTestNodes(t *testing.T) map[string]*Keeper {
 	nodes, records := map[string]*Keeper{}, []*risk.PutNode{}
 	for i, node := range []struct{ name, institution string }{{"one", "member"}, {"two", "member"}, {"hubs", "hub"}, {"other", "other"}} {
@@ -81,11 +82,11 @@ func newTestNodes(t *testing.T) map[string]*Keeper {
 
 var noon = time.Date(2026, 12, 4, 12, 0, 0, 0, time.UTC)
 
-func newDay(date string, at time.Time) *apiv1.KeepDaysRequest {
-	return &apiv1.KeepDaysRequest{Days: []*apiv1.ClosedDay{{Date: date, Version: 1, ClosedAtMs: at.UnixMilli(), Sealed: []byte("sums of " + date)}}}
+func newDay(date string, closedAt time.Time) *apiv1.KeepDaysRequest {
+	return &apiv1.KeepDaysRequest{Days: []*apiv1.ClosedDay{{Date: date, Version: 1, ClosedAtMs: closedAt.UnixMilli(), Sealed: []byte("sums of " + date)}}}
 }
 
-func TestDayReachesInstitutionsNodesAndHub(t *testing.T) {
+func TestDayIsReplicatedToSiblingAndHub(t *testing.T) {
 	nodes := newTestNodes(t)
 	if _, err := nodes["one"].KeepDays(callerContext(t, "member", identity.RoleMember), newDay("2026-12-03", noon)); err != nil {
 		t.Fatal(err)
@@ -94,33 +95,33 @@ func TestDayReachesInstitutionsNodesAndHub(t *testing.T) {
 		t.Fatal(err)
 	}
 	for node, want := range map[string][]string{"one": {"2026-12-03"}, "two": {"2026-12-03"}, "hubs": {"2026-12-03"}, "other": nil} {
-		list, err := nodes[node].days.newest("2026-12-01", "2026-12-31", "")
+		files, err := nodes[node].days.latestVersions("2026-12-01", "2026-12-31", "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		var dates []string
-		for _, file := range list {
+		for _, file := range files {
 			if day := nodes[node].days.read(file); string(day.GetSealed()) == "sums of "+file.date {
 				dates = append(dates, file.date)
 			}
 		}
 		if !slices.Equal(dates, want) {
-			t.Errorf("%s has %v, want %v", node, dates, want)
+			t.Errorf("%s: got %v, want %v", node, dates, want)
 		}
 	}
 }
 
 func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
-	k, member := newTestNodes(t)["one"], callerContext(t, "member", identity.RoleMember)
-	if _, err := k.KeepDays(member, newDay("2026-12-05", noon)); status.Code(err) != codes.InvalidArgument {
+	k, memberCtx := newTestNodes(t)["one"], callerContext(t, "member", identity.RoleMember)
+	if _, err := k.KeepDays(memberCtx, newDay("2026-12-05", noon)); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("a day that is not over: %v", err)
 	}
 	for _, c := range []struct {
-		at   time.Time
-		want codes.Code
+		closedAt time.Time
+		want     codes.Code
 	}{{noon, codes.OK}, {noon, codes.OK}, {noon.Add(time.Second), codes.AlreadyExists}} {
-		if _, err := k.KeepDays(member, newDay("2026-12-03", c.at)); status.Code(err) != c.want {
-			t.Errorf("closed at %s: %v, want %s", c.at, err, c.want)
+		if _, err := k.KeepDays(memberCtx, newDay("2026-12-03", c.closedAt)); status.Code(err) != c.want {
+			t.Errorf("closed at %s: got %v, want %s", c.closedAt, err, c.want)
 		}
 	}
 	if _, err := k.KeepDays(callerContext(t, "other", identity.RoleNode), newDay("2026-12-03", noon)); status.Code(err) != codes.FailedPrecondition {
@@ -128,7 +129,7 @@ func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
 	}
 }
 
-// Totals since launch need all days, also if they are older than the days that one request can have.
+// A node with a new disk must get all past days back, even if they span more than one request.
 func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
 	nodes, want := newTestNodes(t), []string{risk.EarlierTotalsDate}
 	for _, daysAgo := range []int{3000, 2*maxDaySpan - 1, maxDaySpan, maxDaySpan - 1, maxDaySpan - 2, 1} {
@@ -139,18 +140,18 @@ func TestDaysOfAllYearsReachNodesWithNewDisks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // the first fetches, the second sends
+	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hubs"}} { // first by fetching, then by being sent
 		nodes[step.receiver].Config.Data = t.TempDir()
 		if err := nodes[step.caller].exchangeAll(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		files, err := nodes[step.receiver].days.newest("", "9999", "")
+		files, err := nodes[step.receiver].days.latestVersions("", "9999", "")
 		var dates []string
 		for _, file := range files {
 			dates = append(dates, file.date)
 		}
 		if err != nil || !slices.Equal(dates, want) {
-			t.Errorf("%s has %v (%v), want %v", step.receiver, dates, err, want)
+			t.Errorf("%s: got %v (%v), want %v", step.receiver, dates, err, want)
 		}
 	}
 }
