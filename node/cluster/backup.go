@@ -10,27 +10,27 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// Backup streams an archive of the state and the ledger. The caller is the node's own institution, or
-// another node that fetches the data to recover the network with it.
+// Backup streams an archive of the state and the ledger. It is called by the node's operators, and
+// by other nodes during disaster recovery.
 func (s *Service) Backup(_ *apiv1.BackupRequest, stream grpc.ServerStreamingServer[apiv1.BackupPart]) error {
-	if !s.backingUp.TryLock() {
+	if !s.backupMu.TryLock() {
 		return status.Error(codes.ResourceExhausted, "backup: another backup is running, and each needs as much disk space as the state; wait until it has ended")
 	}
-	defer s.backingUp.Unlock()
+	defer s.backupMu.Unlock()
 	now := s.Now().UnixMilli()
 	info, err := s.state.WriteArchive(stream.Context(), backupStream{stream})
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if s.Caller(stream.Context()).Role != identity.RoleNode { // a node that recovers the network keeps no backup
+	if s.Caller(stream.Context()).Role != identity.RoleNode { // a recovery fetch does not count as a backup
 		s.backups.recordSent(now, &info)
 	}
 	return nil
 }
 
-// backupStream splits the archive into messages.
+// backupStream is an io.Writer that splits the archive into messages.
 type backupStream struct {
-	to grpc.ServerStreamingServer[apiv1.BackupPart]
+	stream grpc.ServerStreamingServer[apiv1.BackupPart]
 }
 
 const maxPartBytes = 256 << 10
@@ -39,7 +39,7 @@ func (b backupStream) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 {
 		part := p[:min(len(p), maxPartBytes)]
-		if err := b.to.Send(&apiv1.BackupPart{Data: part}); err != nil {
+		if err := b.stream.Send(&apiv1.BackupPart{Data: part}); err != nil {
 			return written, err
 		}
 		written, p = written+len(part), p[len(part):]

@@ -20,43 +20,43 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// lastBackupFile is in the data directory. So a node that loses its data no longer knows when its
-// last backup was made. The institution's other nodes still know the times of their own backups.
+// lastBackupFile is stored in the data directory, so it is lost along with the node's data. Each
+// node tracks only its own backups.
 const lastBackupFile = "backup.json"
 
-// lastBackup stores when this node made its last verified backup. Only the program that saved a backup
-// can read it back. So the node records each backup that it has sent, and this program confirms it.
-type lastBackup struct {
+// backupTracker records when this node's last verified backup was made. Only the client can verify
+// the saved file, so the node records each backup that it sends, and the client confirms it
+// afterwards.
+type backupTracker struct {
 	*env.Env
-	mu    sync.Mutex
-	notes backupNotes
+	mu      sync.Mutex
+	history backupHistory
 }
 
-// backupNotes is the content of the file.
-type backupNotes struct {
-	Sent     []backupNote `json:"sent,omitempty"` // not verified yet, the newest last
-	Verified backupNote   `json:"verified"`       // zero if there was none
+// backupHistory is the content of lastBackupFile.
+type backupHistory struct {
+	Sent     []backupInfo `json:"sent,omitempty"` // awaiting confirmation, oldest first
+	Verified backupInfo   `json:"verified"`       // zero if there was none
 }
 
-// backupNote identifies a backup.
-type backupNote struct {
+type backupInfo struct {
 	MadeAtMs int64  `json:"made_at_ms"`
 	Size     uint64 `json:"size"` // of the ledger
 	Root     string `json:"root"`
 }
 
-// maxSentBackups is how many backups are remembered until they are confirmed.
+// maxSentBackups is the maximum number of unconfirmed backups that are remembered.
 const maxSentBackups = 8
 
-func loadLastBackup(e *env.Env) *lastBackup {
-	l := &lastBackup{Env: e}
-	text, err := os.ReadFile(filepath.Join(e.Config.Data, lastBackupFile))
+func loadBackupTracker(e *env.Env) *backupTracker {
+	l := &backupTracker{Env: e}
+	data, err := os.ReadFile(filepath.Join(e.Config.Data, lastBackupFile))
 	if err == nil {
-		err = json.Unmarshal(text, &l.notes)
+		err = json.Unmarshal(data, &l.history)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		e.Log.Warn("this node does not know when its last backup was made; make a new one: risknet node backup", "error", err)
-		l.notes = backupNotes{}
+		l.history = backupHistory{}
 	}
 	return l
 }
@@ -66,56 +66,56 @@ func loadLastBackup(e *env.Env) *lastBackup {
 func (s *Service) BackupVerifiedAt() float64 {
 	s.backups.mu.Lock()
 	defer s.backups.mu.Unlock()
-	return float64(s.backups.notes.Verified.MadeAtMs) / 1000
+	return float64(s.backups.history.Verified.MadeAtMs) / 1000
 }
 
-// recordSent records a backup that was sent. It counts only after it is confirmed.
-func (l *lastBackup) recordSent(madeAtMs int64, info *store.ArchiveInfo) {
+// recordSent records a backup as awaiting confirmation.
+func (l *backupTracker) recordSent(madeAtMs int64, info *store.ArchiveInfo) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.notes.Sent = append(l.notes.Sent, backupNote{MadeAtMs: madeAtMs, Size: info.Size, Root: info.Root.String()})
-	l.notes.Sent = l.notes.Sent[max(0, len(l.notes.Sent)-maxSentBackups):]
+	l.history.Sent = append(l.history.Sent, backupInfo{MadeAtMs: madeAtMs, Size: info.Size, Root: info.Root.String()})
+	l.history.Sent = l.history.Sent[max(0, len(l.history.Sent)-maxSentBackups):]
 	if err := l.save(); err != nil {
 		l.Log.Warn("if this node is restarted before the backup is verified, its time will not be known", "error", err)
 	}
 }
 
-// confirm records that the backup with this ledger size and root was read back and is complete.
-func (l *lastBackup) confirm(size uint64, root string) (backupNote, error) {
+// confirm marks the backup with the given ledger size and root hash as verified.
+func (l *backupTracker) confirm(size uint64, root string) (backupInfo, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for i, sent := range slices.Backward(l.notes.Sent) {
+	for i, sent := range slices.Backward(l.history.Sent) {
 		if sent.Size != size || sent.Root != root {
 			continue
 		}
-		l.notes.Sent = slices.Delete(l.notes.Sent, i, i+1)
-		if sent.MadeAtMs > l.notes.Verified.MadeAtMs {
-			l.notes.Verified = sent
+		l.history.Sent = slices.Delete(l.history.Sent, i, i+1)
+		if sent.MadeAtMs > l.history.Verified.MadeAtMs {
+			l.history.Verified = sent
 		}
 		if err := l.save(); err != nil {
 			return sent, env.InternalError(err)
 		}
 		return sent, nil
 	}
-	return backupNote{}, status.Errorf(codes.FailedPrecondition, "root: this node has recorded no backup of ledger size %d with this root; make a new one: risknet node backup", size)
+	return backupInfo{}, status.Errorf(codes.FailedPrecondition, "root: this node has recorded no backup of ledger size %d with this root; make a new one: risknet node backup", size)
 }
 
-func (l *lastBackup) save() error {
-	text, err := json.Marshal(l.notes)
+func (l *backupTracker) save() error {
+	data, err := json.Marshal(l.history)
 	if err != nil {
 		return err
 	}
-	return env.WriteFile(filepath.Join(l.Config.Data, lastBackupFile), append(text, '\n'))
+	return env.WriteFile(filepath.Join(l.Config.Data, lastBackupFile), append(data, '\n'))
 }
 
-// ConfirmBackup is called by the program that has saved and verified a backup.
+// ConfirmBackup records that the client has saved and verified a backup.
 func (s *Service) ConfirmBackup(_ context.Context, req *apiv1.ConfirmBackupRequest) (*apiv1.ConfirmBackupResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	note, err := s.backups.confirm(req.Size, hex.EncodeToString(req.Root))
+	backup, err := s.backups.confirm(req.Size, hex.EncodeToString(req.Root))
 	if err != nil {
 		return nil, err
 	}
-	return &apiv1.ConfirmBackupResponse{MadeAtMs: note.MadeAtMs}, nil
+	return &apiv1.ConfirmBackupResponse{MadeAtMs: backup.MadeAtMs}, nil
 }

@@ -1,9 +1,10 @@
-// Package cluster returns the status of the network's nodes, and streams backups of their common state:
+// Package cluster reports the status of the network's nodes, and streams backups of the replicated
+// state.
 //
-//   - service.go: the status of this node and of all nodes
-//   - warnings.go: work that waits for the hub
+//   - service.go: reports the status of one node or of all nodes
+//   - warnings.go: lists pending administrative tasks
 //   - backup.go: streams a backup
-//   - lastbackup.go: remembers when this node made its last verified backup
+//   - lastbackup.go: tracks the time of the last verified backup
 package cluster
 
 import (
@@ -20,44 +21,43 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Service answers calls about the nodes of the network.
+// Service implements the Cluster API.
 type Service struct {
 	apiv1.UnimplementedClusterServer
 	*env.Env
-	state      *store.Store
-	ownStatus  func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse // returns the status of this node
-	backingUp  sync.Mutex                                                                // one backup at a time
-	backups    *lastBackup
-	departures departures
-	slowCount  atomic.Bool // counting the listings took too long the last time
+	state       *store.Store
+	localStatus func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
+	backupMu    sync.Mutex // one backup at a time
+	backups     *backupTracker
+	departures  departureIndex
+	slowCount   atomic.Bool // the last count of listings timed out
 }
 
-// New returns the service of a node. ownStatus returns the status of this node.
-func New(e *env.Env, state *store.Store, ownStatus func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse) *Service {
-	return &Service{Env: e, state: state, ownStatus: ownStatus, backups: loadLastBackup(e)}
+// New returns a Service. localStatus must return the status of this node.
+func New(e *env.Env, state *store.Store, localStatus func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse) *Service {
+	return &Service{Env: e, state: state, localStatus: localStatus, backups: loadBackupTracker(e)}
 }
 
 func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) (*apiv1.NodeStatusResponse, error) {
 	if len(metadata.ValueFromIncomingContext(ctx, countKey)) > 0 {
 		return s.statusWithCount(ctx), nil
 	}
-	return s.ownStatus(ctx, req), nil
+	return s.localStatus(ctx, req), nil
 }
 
-// countKey is the metadata key of a status request that also wants the number of listings in force.
-// Without this key the listings are not counted, because nodes ask each other often, and counting a
-// million listings takes a second.
+// countKey is a gRPC metadata key that adds the number of blacklist listings in force to a status
+// response. Counting is opt-in because nodes poll each other often, and a million listings take a
+// second to count.
 const countKey = "risknet-count"
 
-// countTimeout is how long a status waits for the number of listings in force. Counting ten million
-// takes 10 s. So if the number was not ready in time for one status, later statuses do not wait for
-// it until it is ready.
+// countTimeout is how long a status request waits for the count, which takes 10 s for ten million
+// listings. After a timeout, later requests barely wait until a count is ready again.
 const countTimeout = 300 * time.Millisecond
 
 // statusWithCount returns the status of this node, with the number of listings in force if it is ready
 // in time.
 func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse {
-	answer := s.ownStatus(ctx, &apiv1.NodeStatusRequest{})
+	nodeStatus := s.localStatus(ctx, &apiv1.NodeStatusRequest{})
 	timeout := countTimeout
 	if s.slowCount.Load() {
 		timeout = time.Millisecond
@@ -66,12 +66,12 @@ func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse
 	defer cancel()
 	defer func() { s.slowCount.Store(ctx.Err() != nil) }()
 	if n, isReady := s.state.InForce(ctx, s.Now().UnixMilli()); isReady {
-		answer.InForce = &n
+		nodeStatus.InForce = &n
 	}
-	return answer
+	return nodeStatus
 }
 
-// Status asks all nodes at the same time, and returns a row for each.
+// Status queries all nodes concurrently and returns one row per node.
 func (s *Service) Status(ctx context.Context, _ *apiv1.StatusRequest) (*apiv1.StatusResponse, error) {
 	nodes, err := s.state.Nodes()
 	if err != nil {
@@ -81,42 +81,42 @@ func (s *Service) Status(ctx context.Context, _ *apiv1.StatusRequest) (*apiv1.St
 	defer cancel()
 	ctx = metadata.AppendToOutgoingContext(ctx, countKey, "1")
 	resp := &apiv1.StatusResponse{Rows: make([]*apiv1.StatusRow, len(nodes))}
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, n := range nodes {
-		wait.Go(func() { resp.Rows[i] = s.readRow(ctx, n) })
+		wg.Go(func() { resp.Rows[i] = s.fetchRow(ctx, n) })
 	}
 	resp.Warnings = s.Warnings(ctx)
-	wait.Wait()
-	longest := uint64(0)
-	for _, statusRow := range resp.Rows {
-		longest = max(longest, statusRow.Size)
+	wg.Wait()
+	maxSize := uint64(0)
+	for _, row := range resp.Rows {
+		maxSize = max(maxSize, row.Size)
 	}
-	for _, statusRow := range resp.Rows {
-		statusRow.Lag = longest - statusRow.Size
+	for _, row := range resp.Rows {
+		row.Lag = maxSize - row.Size
 	}
 	return resp, nil
 }
 
-func (s *Service) readRow(ctx context.Context, n *risk.PutNode) *apiv1.StatusRow {
-	statusRow := &apiv1.StatusRow{Name: n.Name, Role: "down", Institution: n.Institution}
-	var answer *apiv1.NodeStatusResponse
+func (s *Service) fetchRow(ctx context.Context, n *risk.PutNode) *apiv1.StatusRow {
+	row := &apiv1.StatusRow{Name: n.Name, Role: "down", Institution: n.Institution}
+	var nodeStatus *apiv1.NodeStatusResponse
 	if n.Node == s.ID {
-		answer = s.statusWithCount(ctx)
+		nodeStatus = s.statusWithCount(ctx)
 	} else {
 		conn, err := s.Dial(n)
 		if err != nil {
-			return statusRow
+			return row
 		}
-		if answer, err = apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{}); err != nil {
-			return statusRow
+		if nodeStatus, err = apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{}); err != nil {
+			return row
 		}
 	}
-	statusRow.Role, statusRow.Size, statusRow.Root, statusRow.Digest = answer.Role, answer.Size, answer.Root, answer.Digest
-	statusRow.AgeMs, statusRow.Listings, statusRow.RulesVersion = answer.AgeMs, answer.Listings, answer.RulesVersion
-	statusRow.LedgerFrom, statusRow.TokenEpochs = answer.LedgerFrom, answer.TokenEpochs
-	statusRow.CertificateExpiresAtMs, statusRow.ExceptionsLeftBehind = answer.CertificateExpiresAtMs, answer.ExceptionsLeftBehind
-	statusRow.AppliesProtocol, statusRow.ExceptionsAlone = answer.AppliesProtocol, answer.ExceptionsAlone
-	statusRow.TokenCommitments, statusRow.ReporterMissing = answer.TokenCommitments, answer.ReporterMissing
-	statusRow.Alarms, statusRow.InForce = answer.Alarms, answer.InForce
-	return statusRow
+	row.Role, row.Size, row.Root, row.Digest = nodeStatus.Role, nodeStatus.Size, nodeStatus.Root, nodeStatus.Digest
+	row.AgeMs, row.Listings, row.RulesVersion = nodeStatus.AgeMs, nodeStatus.Listings, nodeStatus.RulesVersion
+	row.LedgerFrom, row.TokenEpochs = nodeStatus.LedgerFrom, nodeStatus.TokenEpochs
+	row.CertificateExpiresAtMs, row.ExceptionsLeftBehind = nodeStatus.CertificateExpiresAtMs, nodeStatus.ExceptionsLeftBehind
+	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
+	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
+	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
+	return row
 }

@@ -20,40 +20,41 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// fakeNode is a node that answers with its size. It is down if the size is zero.
+// fakeNode is a connection to a node that reports the given ledger size. A size of zero means that
+// the node is down.
 type fakeNode struct {
 	grpc.ClientConnInterface
 	size uint64
 }
 
-func (n fakeNode) Invoke(_ context.Context, _ string, _, out any, _ ...grpc.CallOption) error {
+func (n fakeNode) Invoke(_ context.Context, _ string, _, reply any, _ ...grpc.CallOption) error {
 	if n.size == 0 {
 		return status.Error(codes.Unavailable, "connection refused")
 	}
-	proto.Merge(out.(proto.Message), &apiv1.NodeStatusResponse{Role: "follower", Size: n.size})
+	proto.Merge(reply.(proto.Message), &apiv1.NodeStatusResponse{Role: "follower", Size: n.size})
 	return nil
 }
 
 func TestStatusHasARowForEachNode(t *testing.T) {
-	l := ledgertest.New(t)
+	chain := ledgertest.New(t)
 	var err error
-	if l.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil {
+	if chain.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := l.Store.Close(); err != nil {
+		if err := chain.Store.Close(); err != nil {
 			t.Error(err)
 		}
 	})
-	l.Found([32]byte{1})
+	chain.Found([32]byte{1})
 	sizes := map[string]uint64{"behind": 7, "down": 0}
 	for i, name := range []string{"self", "behind", "down"} {
-		l.Apply(l.Hub, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: name, Institution: "hub", Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
-			Suffrage: risk.Voter, LogKey: l.Hub.Public(0)}, nil, nil)
+		chain.Apply(chain.Hub, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: name, Institution: "hub", Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
+			Suffrage: risk.Voter, LogKey: chain.Hub.Public(0)}, nil, nil)
 	}
-	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{1}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return l.At },
+	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{1}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return chain.At },
 		Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) { return fakeNode{size: sizes[to.Name]}, nil }}
-	s := New(e, l.Store, func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
+	s := New(e, chain.Store, func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		return &apiv1.NodeStatusResponse{Role: "leader", Size: 9}
 	})
 	got, err := s.Status(t.Context(), nil)
@@ -62,14 +63,14 @@ func TestStatusHasARowForEachNode(t *testing.T) {
 	}
 	want := map[string]*apiv1.StatusRow{"self": {Role: "leader", Size: 9}, "behind": {Role: "follower", Size: 7, Lag: 2}, "down": {Role: "down", Lag: 9}}
 	if len(got.Rows) != len(want) {
-		t.Fatalf("%d rows, want %d", len(got.Rows), len(want))
+		t.Fatalf("got %d rows, want %d", len(got.Rows), len(want))
 	}
-	for _, statusRow := range got.Rows {
-		if w := want[statusRow.Name]; statusRow.Role != w.Role || statusRow.Size != w.Size || statusRow.Lag != w.Lag {
-			t.Errorf("%s: %s with %d leaves, %d behind; want %s, %d, %d", statusRow.Name, statusRow.Role, statusRow.Size, statusRow.Lag, w.Role, w.Size, w.Lag)
+	for _, row := range got.Rows {
+		if wantRow := want[row.Name]; row.Role != wantRow.Role || row.Size != wantRow.Size || row.Lag != wantRow.Lag {
+			t.Errorf("%s: got role %s, size %d, lag %d; want %s, %d, %d", row.Name, row.Role, row.Size, row.Lag, wantRow.Role, wantRow.Size, wantRow.Lag)
 		}
 	}
 	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "Add a spare key") {
-		t.Errorf("the warnings for a hub without a spare key are %q", got.Warnings)
+		t.Errorf("got warnings %q, want one about a spare key", got.Warnings)
 	}
 }

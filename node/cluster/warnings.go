@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Warnings returns texts about work that the hub still has to do, according to the replicated state.
+// Warnings lists pending tasks for the hub, the institution that administers the network.
 func (s *Service) Warnings(ctx context.Context) []string {
 	institutions, err := s.state.Institutions()
 	if err != nil {
@@ -22,9 +22,8 @@ func (s *Service) Warnings(ctx context.Context) []string {
 	return append(s.spareKeyWarning(institutions), s.departureWarnings(ctx, institutions)...)
 }
 
-// spareKeyWarning warns if the hub has only as many keys as must sign together. If the hub then
-// loses a key, it cannot add a new key either, because adding a key needs the same number of
-// signatures.
+// spareKeyWarning warns if the hub has no more keys than its signing threshold. After losing one
+// key, it could never add another, because adding a key also requires the threshold.
 func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 	network, err := s.state.Network()
 	if err != nil || network == nil {
@@ -38,25 +37,25 @@ func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 	return nil
 }
 
-// departures has the ledger positions of events that decide which work is left after an institution has
-// left, such as the last revocation of a certificate. The state does not have the order of these events, so
-// they are read from the ledger. Each answer reads only the leaves (ledger entries) that are new.
-type departures struct {
+// departureIndex records the order of the events that matter after an institution leaves, such as
+// its suspension and the last certificate revocation. The state does not preserve this order, so it
+// is read incrementally from the ledger. Positions are leaf (ledger entry) indexes.
+type departureIndex struct {
 	mu             sync.Mutex
-	from           uint64 // the first leaf that was read
-	next           uint64
-	suspendedAt    map[risk.ID]uint64    // by reporter id: the leaf that suspended it
-	openedAt       map[risk.Epoch]uint64 // the leaf that opened each epoch (the period of a token key)
-	lastRevocation uint64                // the last leaf that revoked a certificate
-	lastExpiry     map[risk.ID]int64     // by reporter id: latest expiry, also of lifted listings
+	firstLeaf      uint64
+	nextLeaf       uint64
+	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
+	openedAt       map[risk.Epoch]uint64 // by epoch, the generation of the identifier hash key
+	lastRevocation uint64
+	lastExpiry     map[risk.ID]int64 // latest listing expiry per reporter, even if lifted
 }
 
-// departuresTimeout limits how long one answer reads the ledger. The next answer continues there.
+// departuresTimeout limits how long one call scans the ledger. The next call resumes the scan.
 const departuresTimeout = 500 * time.Millisecond
 
-// departureWarnings returns the work that is left after institutions have left the network. They still
-// know the token key, and have certificates.
-func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.Institution) (list []string) {
+// departureWarnings lists the cleanup still needed for institutions that have left. Until it is
+// done, they hold valid certificates and know the key with which identifiers are hashed.
+func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.Institution) (warnings []string) {
 	exited := slices.DeleteFunc(slices.Clone(institutions), func(institution *risk.Institution) bool { return institution.Stage != risk.StageExited })
 	if len(exited) == 0 {
 		return nil
@@ -65,7 +64,7 @@ func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.In
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.readNewLeaves(ctx, s.state); err != nil {
-		return nil // not all leaves are read; a later answer has the warnings
+		return nil // the scan is incomplete; a later call finishes it
 	}
 	epochs, err := s.state.Epochs()
 	if err != nil {
@@ -73,24 +72,24 @@ func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.In
 	}
 	for _, institution := range exited {
 		if tasks := d.remainingTasks(institution.Reporter, epochs.Live, s.Now()); len(tasks) > 0 {
-			list = append(list, fmt.Sprintf("institution %s has left. Still to do: %s", institution.Reporter, strings.Join(tasks, "; ")))
+			warnings = append(warnings, fmt.Sprintf("institution %s has left. Still to do: %s", institution.Reporter, strings.Join(tasks, "; ")))
 		}
 	}
-	return list
+	return warnings
 }
 
-// remainingTasks returns the tasks that the hub still has after a reporter's institution has left the network.
-func (d *departures) remainingTasks(reporter risk.ID, openEpochs []risk.OpenEpoch, now time.Time) (tasks []string) {
-	suspended, hasLeft := d.suspendedAt[reporter]
+// remainingTasks returns the cleanup still needed for one departed institution.
+func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.OpenEpoch, now time.Time) (tasks []string) {
+	suspendedLeaf, hasLeft := d.suspendedAt[reporter]
 	if !hasLeft {
 		return nil
 	}
-	if d.lastRevocation < suspended {
+	if d.lastRevocation < suspendedLeaf {
 		tasks = append(tasks, "revoke its certificates (risknet ca revoke)")
 	}
 	var oldEpochs []string
 	for _, epoch := range openEpochs {
-		if d.openedAt[epoch.Epoch] < suspended {
+		if d.openedAt[epoch.Epoch] < suspendedLeaf {
 			oldEpochs = append(oldEpochs, fmt.Sprint(epoch.Epoch))
 		}
 	}
@@ -99,40 +98,39 @@ func (d *departures) remainingTasks(reporter risk.ID, openEpochs []risk.OpenEpoc
 		tasks = append(tasks, "replace the token key, which it knows (risknet epoch new)")
 	case len(oldEpochs) > 0:
 		condition := "when all lists are imported again"
-		if end := d.lastExpiry[reporter]; end > now.UnixMilli() {
-			condition += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.Moment(end)
+		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {
+			condition += " and its own listings, which nobody else can import, have expired: at the latest at " + apiv1.Moment(expiry)
 		}
 		tasks = append(tasks, fmt.Sprintf("close epoch %s, whose key it knows, %s (risknet epoch close)", strings.Join(oldEpochs, " and "), condition))
 	}
 	return tasks
 }
 
-// readNewLeaves reads the leaves that are new since the last call.
-func (d *departures) readNewLeaves(ctx context.Context, s *store.Store) error {
-	from := s.LedgerFrom()
-	if d.suspendedAt == nil || from < d.from {
-		d.from, d.next, d.lastRevocation = from, from, 0
+// readNewLeaves indexes the leaves added since the last call.
+func (d *departureIndex) readNewLeaves(ctx context.Context, state *store.Store) error {
+	from := state.LedgerFrom()
+	if d.suspendedAt == nil || from < d.firstLeaf {
+		d.firstLeaf, d.nextLeaf, d.lastRevocation = from, from, 0
 		d.suspendedAt, d.openedAt, d.lastExpiry = map[risk.ID]uint64{}, map[risk.Epoch]uint64{}, map[risk.ID]int64{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, departuresTimeout)
 	defer cancel()
-	for size := s.Head().Size; d.next < size; d.next++ {
+	for size := state.Head().Size; d.nextLeaf < size; d.nextLeaf++ {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		data, err := s.Leaf(d.next)
+		data, err := state.Leaf(d.nextLeaf)
 		if err != nil {
 			return err
 		}
-		if err := d.recordLeaf(d.next, data); err != nil {
+		if err := d.recordLeaf(d.nextLeaf, data); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// recordLeaf records the leaf at index if it matters for departures.
-func (d *departures) recordLeaf(index uint64, data []byte) error {
+func (d *departureIndex) recordLeaf(index uint64, data []byte) error {
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil || leaf.Refusal != risk.Accepted {
 		return err
@@ -141,18 +139,18 @@ func (d *departures) recordLeaf(index uint64, data []byte) error {
 	if err != nil {
 		return err
 	}
-	switch p := command.Params.(type) {
+	switch params := command.Params.(type) {
 	case *risk.Advance:
-		if p.To == risk.StageSuspended {
-			d.suspendedAt[p.Reporter] = index
+		if params.To == risk.StageSuspended {
+			d.suspendedAt[params.Reporter] = index
 		}
 	case *risk.OpenEpoch:
-		d.openedAt[p.Epoch] = index
+		d.openedAt[params.Epoch] = index
 	case *risk.RevokeCertificate:
 		d.lastRevocation = index
 	case *risk.Extend:
 		if slices.ContainsFunc(leaf.Outcomes, func(o risk.Outcome) bool { return o.Status != risk.Refused }) {
-			d.lastExpiry[command.Author] = max(d.lastExpiry[command.Author], p.Expiry)
+			d.lastExpiry[command.Author] = max(d.lastExpiry[command.Author], params.Expiry)
 		}
 	case *risk.Listings:
 		for i, item := range command.Items {
