@@ -1,7 +1,7 @@
-// Package connect serves the unary methods of gRPC services as JSON over HTTP, in the unary form of the
-// Connect protocol: POST /SERVICE/METHOD with a message in protobuf's JSON mapping. So curl and ordinary
-// Connect clients can call them.
+// Package connect serves unary gRPC methods as JSON over HTTP, using the Connect protocol. A
+// request is POST /SERVICE/METHOD with a protobuf JSON body, so both curl and standard Connect
+// clients work.
 //
-// Each call uses the same handler, codec and interceptors as a call over gRPC. A field that the message
-// does not have is an error.
+// Calls go through the same handler, codec and interceptors as gRPC calls. Unknown fields are
+// rejected.
 package connect

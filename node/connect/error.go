@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 )
 
-// errorMessage is an error of the Connect protocol.
+// errorMessage is the JSON body of a Connect error.
 type errorMessage struct {
 	Code    string        `json:"code"`
 	Message string        `json:"message,omitempty"`
@@ -21,10 +21,10 @@ type errorMessage struct {
 type errorDetail struct {
 	Type  string          `json:"type"`
 	Value string          `json:"value"`
-	Debug json.RawMessage `json:"debug,omitempty"` // the content of Value as JSON, for people
+	Debug json.RawMessage `json:"debug,omitempty"` // Value as readable JSON
 }
 
-// connectCodes has the name and the HTTP status of each code in the Connect protocol.
+// connectCodes maps gRPC codes to Connect names and HTTP statuses.
 var connectCodes = map[codes.Code]struct {
 	name string
 	http int
@@ -38,27 +38,27 @@ var connectCodes = map[codes.Code]struct {
 }
 
 func httpStatus(code codes.Code) int {
-	if known, ok := connectCodes[code]; ok {
-		return known.http
+	if entry, ok := connectCodes[code]; ok {
+		return entry.http
 	}
 	return http.StatusInternalServerError
 }
 
 func writeError(w http.ResponseWriter, code int, st *status.Status) {
-	out := errorMessage{Code: connectCodes[st.Code()].name, Message: st.Message()}
-	if out.Code == "" {
-		out.Code = connectCodes[codes.Unknown].name
+	body := errorMessage{Code: connectCodes[st.Code()].name, Message: st.Message()}
+	if body.Code == "" {
+		body.Code = connectCodes[codes.Unknown].name
 	}
-	for _, packed := range st.Proto().GetDetails() {
-		d := errorDetail{Type: packed.TypeUrl[strings.LastIndexByte(packed.TypeUrl, '/')+1:], Value: base64.RawStdEncoding.EncodeToString(packed.Value)}
-		if message, err := packed.UnmarshalNew(); err == nil {
-			d.Debug, _ = protojson.Marshal(message) // only for people, so it may be missing
+	for _, detail := range st.Proto().GetDetails() {
+		d := errorDetail{Type: detail.TypeUrl[strings.LastIndexByte(detail.TypeUrl, '/')+1:], Value: base64.RawStdEncoding.EncodeToString(detail.Value)}
+		if message, err := detail.UnmarshalNew(); err == nil {
+			d.Debug, _ = protojson.Marshal(message) // optional, so errors are ignored
 		}
-		out.Details = append(out.Details, d)
+		body.Details = append(body.Details, d)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(out)
+	_ = encoder.Encode(body)
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// fakeChecks answers each check with the number of its subjects. If the payment has no amount, it returns
-// the error of an overloaded node.
+// fakeChecks denies every check and echoes the number of subjects in Reporters. For a zero amount,
+// it returns an overload error instead.
 type fakeChecks struct {
 	apiv1.UnimplementedChecksServer
 }
@@ -42,32 +42,32 @@ func (fakeChecks) Check(_ context.Context, q *apiv1.CheckRequest) (*apiv1.CheckR
 func startServer(t *testing.T, interceptor grpc.UnaryServerInterceptor) *httptest.Server {
 	h := connect.New(connect.Config{Before: interceptor, Codec: wire.NewCodec(), MaxBytes: 1000})
 	apiv1.RegisterChecksServer(h, fakeChecks{})
-	s := httptest.NewServer(h)
-	t.Cleanup(s.Close)
-	return s
+	server := httptest.NewServer(h)
+	t.Cleanup(server.Close)
+	return server
 }
 
 func TestConnectClientGetsAnswersAndErrors(t *testing.T) {
-	s := startServer(t, nil)
-	client := connectrpc.NewClient[apiv1.CheckRequest, apiv1.CheckResponse](s.Client(), s.URL+apiv1.Checks_Check_FullMethodName, connectrpc.WithProtoJSON())
-	check := func(amount int64) (*connectrpc.Response[apiv1.CheckResponse], error) {
+	server := startServer(t, nil)
+	client := connectrpc.NewClient[apiv1.CheckRequest, apiv1.CheckResponse](server.Client(), server.URL+apiv1.Checks_Check_FullMethodName, connectrpc.WithProtoJSON())
+	callCheck := func(amount int64) (*connectrpc.Response[apiv1.CheckResponse], error) {
 		return client.CallUnary(t.Context(), connectrpc.NewRequest(&apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount}, Subjects: []*apiv1.Subject{{Kind: "ip"}}}))
 	}
-	answer, err := check(5)
-	if err != nil || answer.Msg.Advice != "deny" || answer.Msg.Size != 1<<60 || answer.Msg.Reporters != 1 {
-		t.Errorf("%v, %v", answer, err)
+	resp, err := callCheck(5)
+	if err != nil || resp.Msg.Advice != "deny" || resp.Msg.Size != 1<<60 || resp.Msg.Reporters != 1 {
+		t.Errorf("got unexpected response %v, %v", resp, err)
 	}
-	_, err = check(0)
-	refusal, ok := errors.AsType[*connectrpc.Error](err)
-	if !ok || refusal.Code() != connectrpc.CodeResourceExhausted || len(refusal.Details()) != 1 {
-		t.Fatalf("an overloaded node answers %v", err)
+	_, err = callCheck(0)
+	gotErr, ok := errors.AsType[*connectrpc.Error](err)
+	if !ok || gotErr.Code() != connectrpc.CodeResourceExhausted || len(gotErr.Details()) != 1 {
+		t.Fatalf("got %v, want ResourceExhausted with one detail", err)
 	}
-	if errorDetail, err := refusal.Details()[0].Value(); err != nil || errorDetail.(*errdetails.RetryInfo).RetryDelay.Seconds != 1 {
-		t.Errorf("the detail is %v, %v", errorDetail, err)
+	if errorDetail, err := gotErr.Details()[0].Value(); err != nil || errorDetail.(*errdetails.RetryInfo).RetryDelay.Seconds != 1 {
+		t.Errorf("got detail %v, %v; want a retry delay of 1s", errorDetail, err)
 	}
 }
 
-// TestValidRequestsAreAnsweredAndInvalidOnesRefused sends JSON as different programs write it, and invalid requests.
+// The valid cases cover the JSON that various languages produce.
 func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 	refuseBatches := func(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		if strings.HasSuffix(info.FullMethod, "/CheckBatch") {
@@ -75,7 +75,7 @@ func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 		}
 		return next(ctx, req)
 	}
-	s := startServer(t, refuseBatches)
+	server := startServer(t, refuseBatches)
 	for name, c := range map[string]struct {
 		path, contentType, body string
 		status                  int
@@ -98,22 +98,22 @@ func TestValidRequestsAreAnsweredAndInvalidOnesRefused(t *testing.T) {
 		"a stream":                           {"/risknet.v1.Checks/CheckStream", "application/json", `{}`, 404, `is not a method`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answer, err := s.Client().Post(s.URL+c.path, c.contentType, strings.NewReader(c.body))
+			resp, err := server.Client().Post(server.URL+c.path, c.contentType, strings.NewReader(c.body))
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer answer.Body.Close()
-			text, err := io.ReadAll(answer.Body)
-			if err != nil || answer.StatusCode != c.status || !strings.Contains(string(text), c.want) || answer.Header.Get("Content-Type") != "application/json" {
-				t.Errorf("%d %s %v, want %d %s", answer.StatusCode, text, err, c.status, c.want)
+			defer resp.Body.Close()
+			respBody, err := io.ReadAll(resp.Body)
+			if err != nil || resp.StatusCode != c.status || !strings.Contains(string(respBody), c.want) || resp.Header.Get("Content-Type") != "application/json" {
+				t.Errorf("got %d %s %v, want %d %s", resp.StatusCode, respBody, err, c.status, c.want)
 			}
 		})
 	}
 }
 
-// If a value has the wrong type, the error names the field and says how to write it.
-func TestErrorNamesTheFieldOfAWrongType(t *testing.T) {
-	s := startServer(t, nil)
+// If a value has the wrong type, the error must identify the field and explain the fix.
+func TestTypeErrorIdentifiesField(t *testing.T) {
+	server := startServer(t, nil)
 	for name, c := range map[string]struct{ method, body, field, want string }{
 		"an amount with one decimal":   {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
 		"an amount in yuan":            {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
@@ -128,29 +128,28 @@ func TestErrorNamesTheFieldOfAWrongType(t *testing.T) {
 			"checks[1].payment.transaction_id", "is not a text; write it in quotes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answer, err := s.Client().Post(s.URL+"/risknet.v1.Checks/"+c.method, "application/json", strings.NewReader(c.body))
+			resp, err := server.Client().Post(server.URL+"/risknet.v1.Checks/"+c.method, "application/json", strings.NewReader(c.body))
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer answer.Body.Close()
-			var refusal struct {
+			defer resp.Body.Close()
+			var gotErr struct {
 				Code, Message string
 				Details       []struct {
 					Debug struct{ FieldViolations []struct{ Field string } }
 				}
 			}
-			if err := json.NewDecoder(answer.Body).Decode(&refusal); err != nil || answer.StatusCode != 400 || refusal.Code != "invalid_argument" || len(refusal.Details) != 1 {
-				t.Fatalf("%d %+v, %v", answer.StatusCode, refusal, err)
+			if err := json.NewDecoder(resp.Body).Decode(&gotErr); err != nil || resp.StatusCode != 400 || gotErr.Code != "invalid_argument" || len(gotErr.Details) != 1 {
+				t.Fatalf("%d %+v, %v", resp.StatusCode, gotErr, err)
 			}
-			if !strings.HasPrefix(refusal.Message, c.field+": "+c.want) || refusal.Details[0].Debug.FieldViolations[0].Field != c.field {
-				t.Errorf("%+v", refusal)
+			if !strings.HasPrefix(gotErr.Message, c.field+": "+c.want) || gotErr.Details[0].Debug.FieldViolations[0].Field != c.field {
+				t.Errorf("got unexpected error %+v", gotErr)
 			}
 		})
 	}
 }
 
-// FuzzRequestBodies sends any text as the body of a request. The request must get an answer, or an error
-// that does not blame the server.
+// FuzzRequestBodies checks that any request body yields valid JSON and never a 5xx status.
 func FuzzRequestBodies(f *testing.F) {
 	for _, seed := range []string{`{"payment":{"amount":12.5}}`, `{"subjects":[{},{"value":1}]}`, `{"payment":{"amount":[[`, "\ufeff{\n\"maxAgeMs\":\"x\"}", `{"amout":1}`} {
 		f.Add(seed)
@@ -160,32 +159,32 @@ func FuzzRequestBodies(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body string) {
 		request := httptest.NewRequest(http.MethodPost, "/risknet.v1.Checks/Check", strings.NewReader(body))
 		request.Header.Set("Content-Type", "application/json")
-		answer := httptest.NewRecorder()
-		h.ServeHTTP(answer, request)
-		if code := answer.Code; code != 200 && code != 400 && code != 429 || !json.Valid(answer.Body.Bytes()) {
-			t.Errorf("%d %s", code, answer.Body)
+		resp := httptest.NewRecorder()
+		h.ServeHTTP(resp, request)
+		if code := resp.Code; code != 200 && code != 400 && code != 429 || !json.Valid(resp.Body.Bytes()) {
+			t.Errorf("%d %s", code, resp.Body)
 		}
 	})
 }
 
 func TestHeadersAreValidated(t *testing.T) {
-	s := startServer(t, func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
+	server := startServer(t, func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
 		<-ctx.Done()
 		return nil, status.FromContextError(ctx.Err()).Err()
 	})
 	for header, want := range map[[2]string]int{{"Connect-Timeout-Ms", "10"}: 504, {"Connect-Timeout-Ms", "soon"}: 400, {"Connect-Protocol-Version", "2"}: 400, {"Content-Encoding", "gzip"}: 501} {
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.URL+"/risknet.v1.Checks/Check", strings.NewReader("{}"))
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL+"/risknet.v1.Checks/Check", strings.NewReader("{}"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		request.Header.Set("Content-Type", "application/json")
 		request.Header.Set(header[0], header[1])
-		answer, err := s.Client().Do(request)
+		resp, err := server.Client().Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer.Body.Close(); answer.StatusCode != want {
-			t.Errorf("%s: %d, want %d", header, answer.StatusCode, want)
+		if resp.Body.Close(); resp.StatusCode != want {
+			t.Errorf("%s: got status %d, want %d", header, resp.StatusCode, want)
 		}
 	}
 }

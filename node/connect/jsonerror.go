@@ -15,13 +15,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// badValuePattern matches an error of protojson about the value of a field. The beginning of such an error is
-// different in each build of the program.
+// badValuePattern matches protojson's error for an invalid field value. It skips the error's
+// prefix, which varies between builds.
 var badValuePattern = regexp.MustCompile(`(?s)\(line (\d+):(\d+)\): invalid value for \w+ field \w+: (.*)$`)
 
-// explainJSONError converts an error of protojson into an error for the caller. If a value has the wrong
-// type, the error names the field and says how to write the value.
-func explainJSONError(text []byte, message protoreflect.MessageDescriptor, err error) error {
+// explainJSONError converts a protojson error into a status for the caller. For a value of the
+// wrong type, it identifies the field and explains the fix.
+func explainJSONError(body []byte, message protoreflect.MessageDescriptor, err error) error {
 	reason := err.Error()
 	if offset := strings.Index(reason, "(line "); offset >= 0 {
 		reason = reason[offset:]
@@ -29,7 +29,7 @@ func explainJSONError(text []byte, message protoreflect.MessageDescriptor, err e
 	if match := badValuePattern.FindStringSubmatch(reason); match != nil {
 		line, _ := strconv.Atoi(match[1])
 		column, _ := strconv.Atoi(match[2])
-		if path, field := findField(text, offsetOf(text, line, column), message); field != nil {
+		if path, field := findField(body, byteOffset(body, line, column), message); field != nil {
 			if problem := explainValue(field, match[3]); problem != "" {
 				return newFieldError(path, problem)
 			}
@@ -40,14 +40,15 @@ func explainJSONError(text []byte, message protoreflect.MessageDescriptor, err e
 
 func newFieldError(path, problem string) error {
 	st := status.New(codes.InvalidArgument, path+": "+problem)
-	if withField, err := st.WithDetails(&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: path, Description: problem}}}); err == nil {
-		st = withField
+	if detailed, err := st.WithDetails(&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: path, Description: problem}}}); err == nil {
+		st = detailed
 	}
 	return st.Err()
 }
 
-// explainValue returns what is wrong with a value, and how to write it. It returns an empty text for types
-// where the error of protojson is clear enough. It never quotes a text, because this may be a phone number.
+// explainValue describes what is wrong with a value and how to fix it. It returns "" for types
+// where protojson's error is clear enough. Values of string fields are never echoed, because they
+// may be phone numbers.
 func explainValue(field protoreflect.FieldDescriptor, jsonValue string) string {
 	switch field.Kind() {
 	case protoreflect.StringKind:
@@ -71,38 +72,38 @@ func explainValue(field protoreflect.FieldDescriptor, jsonValue string) string {
 	return fmt.Sprintf("%.40s %s", jsonValue, problem)
 }
 
-// offsetOf converts a position in an error of protojson into an offset in bytes. Columns count
-// characters.
-func offsetOf(text []byte, line, column int) int64 {
+// byteOffset converts a line and column from a protojson error into a byte offset. Columns count
+// runes.
+func byteOffset(body []byte, line, column int) int64 {
 	offset := 0
 	for ; line > 1; line-- {
-		offset += bytes.IndexByte(text[offset:], '\n') + 1
+		offset += bytes.IndexByte(body[offset:], '\n') + 1
 	}
-	for ; column > 1 && offset < len(text); column-- {
-		_, size := utf8.DecodeRune(text[offset:])
+	for ; column > 1 && offset < len(body); column-- {
+		_, size := utf8.DecodeRune(body[offset:])
 		offset += size
 	}
 	return int64(offset)
 }
 
-// fieldFinder finds the field whose value is at an offset in a message. It expects that the text before
-// this offset is valid JSON of the message.
+// fieldFinder finds the field whose value is at a byte offset in a JSON message. The JSON must be
+// valid up to that offset.
 type fieldFinder struct {
 	*json.Decoder
 	offset int64
 	isDone bool
-	path   string // as in checks[2].payment.amount
+	path   string // such as checks[2].payment.amount
 	field  protoreflect.FieldDescriptor
 }
 
-func findField(text []byte, offset int64, message protoreflect.MessageDescriptor) (string, protoreflect.FieldDescriptor) {
-	f := fieldFinder{Decoder: json.NewDecoder(bytes.NewReader(text)), offset: offset}
+func findField(body []byte, offset int64, message protoreflect.MessageDescriptor) (string, protoreflect.FieldDescriptor) {
+	f := fieldFinder{Decoder: json.NewDecoder(bytes.NewReader(body)), offset: offset}
 	f.UseNumber()
 	f.readValue("", nil, message)
 	return f.path, f.field
 }
 
-// readValue reads a value with everything in it. field is nil for the message itself.
+// readValue consumes one value recursively. field is nil for the top-level message.
 func (f *fieldFinder) readValue(path string, field protoreflect.FieldDescriptor, message protoreflect.MessageDescriptor) {
 	token, err := f.Token()
 	switch {
@@ -124,12 +125,12 @@ func (f *fieldFinder) readValue(path string, field protoreflect.FieldDescriptor,
 		return
 	}
 	if !f.isDone {
-		_, err = f.Token() // the bracket
+		_, err = f.Token() // closing delimiter
 		f.isDone = err != nil
 	}
 }
 
-// readMember reads a field of a message: its name, and then its value.
+// readMember consumes one name/value pair of an object.
 func (f *fieldFinder) readMember(path string, message protoreflect.MessageDescriptor) {
 	key, err := f.Token()
 	name, _ := key.(string)

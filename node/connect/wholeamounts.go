@@ -8,42 +8,44 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Protojson reads 50.00 as 50 minor units, which is half a yuan. So calls that can stop the payout of money
-// refuse each amount with a decimal point. In all other calls, 50.0 can be the whole number 50 as Python or
-// Java write it. So these calls refuse only amounts with at least two decimals, such as 50.00.
+// Amounts are in minor units, so a caller who sends 50.00 probably means 50 yuan, but protojson
+// would read it as 50 fen. Services that can withhold money therefore reject any amount with a
+// decimal point. Other services reject only two or more decimals, because Python and Java may write
+// the integer 50 as 50.0.
 var (
 	amountWithPoint    = regexp.MustCompile(`"(amount|orderAmount|order_amount)"\s*:\s*"?([0-9]+\.[0-9]+)`)
 	amountInMajorUnits = regexp.MustCompile(`"\w*[aA]mount"\s*:\s*("?-?[0-9]+\.[0-9]{2,}"?)(?:[^0-9eE"]|$)`)
 	moneyServices      = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
 )
 
-// refuseMajorUnits refuses amounts that seem to be in yuan and not in minor units.
-func refuseMajorUnits(path string, text []byte, message protoreflect.MessageDescriptor) error {
+// refuseMajorUnits rejects amounts that appear to be in yuan instead of fen.
+func refuseMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
 	for _, service := range moneyServices {
 		if !strings.HasPrefix(path, service) {
 			continue
 		}
-		if match := amountWithPoint.FindSubmatch(text); match != nil {
+		if match := amountWithPoint.FindSubmatch(body); match != nil {
 			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; give minor units: 50 yuan are 5000")
 		}
 	}
-	if !bytes.Contains(text, []byte(".")) { // nearly all requests
+	if !bytes.Contains(body, []byte(".")) { // fast path
 		return nil
 	}
-	match := amountInMajorUnits.FindSubmatchIndex(text)
+	match := amountInMajorUnits.FindSubmatchIndex(body)
 	if match == nil {
 		return nil
 	}
-	if fieldPath, field := findField(text, int64(match[2]), message); field != nil {
-		return newFieldError(fieldPath, explainValue(field, string(text[match[2]:match[3]])))
+	if fieldPath, field := findField(body, int64(match[2]), message); field != nil {
+		return newFieldError(fieldPath, explainValue(field, string(body[match[2]:match[3]])))
 	}
-	return nil // protojson's own error names the unknown field
+	return nil // unknown field; protojson reports it
 }
 
-// missingID matches a transaction id that is the number 0 or -1. Some programs send this for a payment
-// without an id.
-var missingID = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
+// missingIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
+var missingIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
 
-// replaceMissingIDs replaces ids that match missingID by null. Protojson would refuse them, because
-// an id is a string.
-func replaceMissingIDs(text []byte) []byte { return missingID.ReplaceAll(text, []byte("${1}null${2}")) }
+// replaceMissingIDs replaces such IDs with null. protojson would otherwise reject them, because the
+// field is a string.
+func replaceMissingIDs(body []byte) []byte {
+	return missingIDPattern.ReplaceAll(body, []byte("${1}null${2}"))
+}

@@ -12,7 +12,8 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// fakeHolds has no methods. So a request that was accepted gets the error "not implemented".
+// fakeHolds implements no methods, so a request that passes validation fails with "not
+// implemented".
 type fakeHolds struct{ apiv1.UnimplementedHoldsServer }
 
 func TestAmountsInYuanAreRefusedForHolds(t *testing.T) {
@@ -28,9 +29,9 @@ func TestAmountsInYuanAreRefusedForHolds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := io.ReadAll(response.Body)
-		if err != nil || !strings.Contains(string(text), want) {
-			t.Errorf("%s: %s (%v), want %s", request, text, err, want)
+		body, err := io.ReadAll(response.Body)
+		if err != nil || !strings.Contains(string(body), want) {
+			t.Errorf("%s: got %s (%v), want %s", request, body, err, want)
 		}
 		if err := response.Body.Close(); err != nil {
 			t.Error(err)
