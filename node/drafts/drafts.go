@@ -1,6 +1,8 @@
-// Package drafts keeps drafts (commands that still need signatures) for the holders of the hub's signing
-// keys, at all nodes of the hub. The nodes do not decode them. Each signer uses their own machine to decode
-// and explain a draft.
+// Package drafts stores drafts, which are commands that still need more signatures. The hub, the
+// institution that administers the network, uses them to pass a command among its key holders.
+//
+// Drafts are replicated among the hub's nodes as opaque bytes. Each signer decodes and reviews a
+// draft on their own machine.
 package drafts
 
 import (
@@ -22,7 +24,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Keeper keeps drafts and answers calls about them.
+// Keeper stores drafts and serves the Drafts API.
 type Keeper struct {
 	apiv1.UnimplementedDraftsServer
 	*env.Env
@@ -30,7 +32,7 @@ type Keeper struct {
 	records *shared.Set
 }
 
-// New returns a keeper for the drafts that all nodes of the hub share.
+// New returns a Keeper. It migrates drafts stored by older releases.
 func New(e *env.Env, store *shared.Store, keys hubcall.Keys) (*Keeper, error) {
 	records, err := store.Open(shared.Kind{Name: "drafts", MaxRecords: maxDrafts, MaxBytes: maxBytes + maxDrafts*maxDraftOverhead, RemovedRetention: 48 * time.Hour})
 	if err == nil {
@@ -45,21 +47,22 @@ func New(e *env.Env, store *shared.Store, keys hubcall.Keys) (*Keeper, error) {
 	return &Keeper{Env: e, keys: keys, records: records}, err
 }
 
-// Limits for the stored drafts. All of them fit into one answer.
+// Storage limits. They ensure that all drafts fit into one response.
 const (
 	maxDrafts = 64
 	maxBytes  = 8 << 20
-	// maxDraftOverhead is an upper limit for the size of a draft without its text.
+	// maxDraftOverhead bounds the size of a draft excluding its text.
 	maxDraftOverhead = 1 << 10
 )
 
-// signatureDomain comes before the signed bytes, so that the signature is not valid for a command.
+// signatureDomain prefixes the signed bytes, so that the signature cannot be replayed as a ledger
+// command.
 const signatureDomain = "risknet/v1 drafts\x00"
 
-// KeepDrafts removes a draft, adds a draft, and returns all drafts. The caller can leave out both changes.
-func (k *Keeper) KeepDrafts(ctx context.Context, m *apiv1.KeepDraftsRequest) (*apiv1.KeepDraftsResponse, error) {
+// KeepDrafts optionally removes one draft and adds another, and then returns all drafts.
+func (k *Keeper) KeepDrafts(ctx context.Context, req *apiv1.KeepDraftsRequest) (*apiv1.KeepDraftsResponse, error) {
 	call := &apiv1.DraftsCall{}
-	if err := hubcall.Read(k.keys, k.Now(), signatureDomain, "drafts are", m, call); err != nil {
+	if err := hubcall.Read(k.keys, k.Now(), signatureDomain, "drafts are", req, call); err != nil {
 		return nil, err
 	}
 	k.records.Refresh(ctx)
@@ -75,22 +78,22 @@ func (k *Keeper) KeepDrafts(ctx context.Context, m *apiv1.KeepDraftsRequest) (*a
 	}); err != nil {
 		return nil, err
 	}
-	out := &apiv1.KeepDraftsResponse{}
+	resp := &apiv1.KeepDraftsResponse{}
 	for r := range k.records.All() {
 		draft := &apiv1.KeptDraft{}
 		if err := draft.UnmarshalVT([]byte(r.Value)); err != nil {
 			return nil, env.InternalError(fmt.Errorf("drafts: %w", err))
 		}
-		out.Drafts = append(out.Drafts, draft)
+		resp.Drafts = append(resp.Drafts, draft)
 	}
-	slices.SortFunc(out.Drafts, func(a, b *apiv1.KeptDraft) int {
+	slices.SortFunc(resp.Drafts, func(a, b *apiv1.KeptDraft) int {
 		return cmp.Or(cmp.Compare(a.EndsAtMs, b.EndsAtMs), cmp.Compare(a.Id, b.Id))
 	})
-	return out, nil
+	return resp, nil
 }
 
-// newRecord converts a draft into a record. It refuses the draft if there would be too many drafts, or if
-// all of them together would be too large.
+// newRecord validates a draft and converts it into a record. The draft with removedID does not
+// count toward the storage limits.
 func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Record, error) {
 	now := k.Now().UnixMilli()
 	if _, err := risk.ParseHash(draft.Id); err != nil {
@@ -99,14 +102,14 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 	if draft.EndsAtMs <= now || draft.EndsAtMs > now+risk.MaxNotAfterMillis+risk.MaxAheadMillis {
 		return shared.Record{}, status.Error(codes.InvalidArgument, "put.ends_at_ms: must be within the next day")
 	}
-	drafts, size := 1, len(draft.Text)
+	count, size := 1, len(draft.Text)
 	for r := range k.records.All() {
 		if r.ID != draft.Id && r.ID != removedID {
-			drafts, size = drafts+1, size+len(r.Value)
+			count, size = count+1, size+len(r.Value)
 		}
 	}
-	if drafts > maxDrafts || size > maxBytes {
-		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; at most %d and %d are stored. Remove some with risknet draft remove, or hand this one over as a file", drafts, size, maxDrafts, maxBytes)
+	if count > maxDrafts || size > maxBytes {
+		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; at most %d and %d are stored. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxBytes)
 	}
 	data, err := draft.MarshalVT()
 	if err != nil {

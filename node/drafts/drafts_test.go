@@ -17,11 +17,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// testNode is the keeper of drafts (commands that still need signatures) of one node, with two keys of the
-// hub and one of a member.
+// testNode stores drafts, which are commands awaiting more signatures. Only the hub's two keys may
+// access them. memberKey belongs to another institution.
 type testNode struct {
 	t                           *testing.T
-	service                     *Keeper
+	keeper                      *Keeper
 	now                         time.Time
 	network                     risk.Network
 	authorKeys                  []*risk.AuthorKey
@@ -39,35 +39,35 @@ func newTestNode(t *testing.T) *testNode {
 		reporter risk.ID
 	}{{&node.hubKey1, risk.ID{1}}, {&node.hubKey2, risk.ID{1}}, {&node.memberKey, risk.ID{2}}} {
 		_, *owner.key, _ = ed25519.GenerateKey(nil)
-		node.authorKeys = append(node.authorKeys, &risk.AuthorKey{Reporter: owner.reporter, Public: publicKeyOf(*owner.key)})
+		node.authorKeys = append(node.authorKeys, &risk.AuthorKey{Reporter: owner.reporter, Public: publicKey(*owner.key)})
 	}
 	node.restart(t.TempDir())
 	return node
 }
 
-func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
+func publicKey(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-func (node *testNode) restart(data string) {
+func (node *testNode) restart(dataDir string) {
 	if err := node.records.Close(); err != nil {
 		node.t.Fatal(err)
 	}
-	e := &env.Env{Config: &config.Config{Data: data}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return node.now }, Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
+	e := &env.Env{Config: &config.Config{Data: dataDir}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return node.now }, Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
 	node.records = shared.New(e)
 	var err error
-	if node.service, err = New(e, node.records, node); err != nil {
+	if node.keeper, err = New(e, node.records, node); err != nil {
 		node.t.Fatal(err)
 	}
 }
 
-// call returns the ids of the stored drafts, or the error.
+// call sends a request signed with key. It returns the first letter of each stored draft's ID.
 func (node *testNode) call(key ed25519.PrivateKey, change func(*apiv1.DraftsCall)) (string, error) {
 	node.t.Helper()
-	return node.callAs(publicKeyOf(key).ID(), key, change)
+	return node.callAs(publicKey(key).ID(), key, change)
 }
 
-// callAs signs a call with key. But the call says that it is signed with the key keyID.
+// callAs is like call, but claims that the request was signed by keyID.
 func (node *testNode) callAs(keyID risk.ID, key ed25519.PrivateKey, change func(*apiv1.DraftsCall)) (string, error) {
 	node.t.Helper()
 	call := &apiv1.DraftsCall{NetworkId: node.network.ID[:], TimeMs: node.now.UnixMilli()}
@@ -78,25 +78,25 @@ func (node *testNode) callAs(keyID risk.ID, key ed25519.PrivateKey, change func(
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	out, err := node.service.KeepDrafts(node.t.Context(), &apiv1.KeepDraftsRequest{Call: data, Key: keyID.String(),
+	resp, err := node.keeper.KeepDrafts(node.t.Context(), &apiv1.KeepDraftsRequest{Call: data, Key: keyID.String(),
 		Signature: ed25519.Sign(key, append([]byte(signatureDomain), data...))})
 	var ids []string
-	for _, draft := range out.GetDrafts() {
+	for _, draft := range resp.GetDrafts() {
 		ids = append(ids, draft.Id[:1])
 	}
 	return strings.Join(ids, " "), err
 }
 
-func (node *testNode) putDraft(name string, lifetime time.Duration, bytes int) func(*apiv1.DraftsCall) {
+func (node *testNode) putDraft(name string, lifetime time.Duration, size int) func(*apiv1.DraftsCall) {
 	return func(call *apiv1.DraftsCall) {
-		call.Put = &apiv1.KeptDraft{Id: strings.Repeat(name, 64), EndsAtMs: node.now.Add(lifetime).UnixMilli(), Text: make([]byte, bytes)}
+		call.Put = &apiv1.KeptDraft{Id: strings.Repeat(name, 64), EndsAtMs: node.now.Add(lifetime).UnixMilli(), Text: make([]byte, size)}
 	}
 }
 
-func (node *testNode) wantDrafts(title, want string, key ed25519.PrivateKey, change func(*apiv1.DraftsCall)) {
+func (node *testNode) wantDrafts(step, want string, key ed25519.PrivateKey, change func(*apiv1.DraftsCall)) {
 	node.t.Helper()
 	if got, err := node.call(key, change); err != nil || got != want {
-		node.t.Errorf("%s: %q, %v; want %q", title, got, err, want)
+		node.t.Errorf("%s: got %q, %v; want %q", step, got, err, want)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestHoldersOfHubKeysShareDrafts(t *testing.T) {
 	node.wantDrafts("Ann adds a draft", "a", node.hubKey1, node.putDraft("a", 2*time.Hour, 10))
 	node.wantDrafts("Bea adds a draft that ends sooner", "b a", node.hubKey2, node.putDraft("b", time.Hour, 10))
 	node.wantDrafts("Bea adds her signature to the first draft", "b a", node.hubKey2, node.putDraft("a", 2*time.Hour, 20))
-	node.restart(node.service.Config.Data)
+	node.restart(node.keeper.Config.Data)
 	node.wantDrafts("after a restart", "b a", node.hubKey1, nil)
 	node.now = node.now.Add(time.Hour)
 	node.wantDrafts("after a draft has ended", "a", node.hubKey1, nil)
@@ -127,15 +127,15 @@ func TestOtherKeysCannotReadDrafts(t *testing.T) {
 		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: is of another network"},
 	} {
 		if got, err := node.call(c.key, c.change); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %q, %v; want %q", name, got, err, c.want)
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
-	if got, err := node.callAs(publicKeyOf(node.hubKey2).ID(), node.memberKey, nil); err == nil {
-		t.Errorf("a member in Bea's name: %q", got)
+	if got, err := node.callAs(publicKey(node.hubKey2).ID(), node.memberKey, nil); err == nil {
+		t.Errorf("member impersonating a hub key: got %q, want an error", got)
 	}
 	node.authorKeys[0].RetiredAt = node.now.UnixMilli()
 	if got, err := node.call(node.hubKey1, nil); err == nil {
-		t.Errorf("a retired key: %q", got)
+		t.Errorf("retired key: got %q, want an error", got)
 	}
 }
 
@@ -151,18 +151,18 @@ func TestInvalidDraftsAreRefused(t *testing.T) {
 		"a path as the id":            {func(c *apiv1.DraftsCall) { node.putDraft("a", time.Hour, 1)(c); c.Put.Id = "../../anchor" }, "put.id: "},
 	} {
 		if got, err := node.call(node.hubKey1, c.change); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %q, %v; want %q", name, got, err, c.want)
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
 	}
 	node.wantDrafts("no refused draft is stored", "", node.hubKey1, nil)
 }
 
-// An earlier release stored each draft in a file of its own. The other files are read even if one
-// is damaged.
-func TestDraftsOfOlderReleaseAreFound(t *testing.T) {
+// An earlier release stored one file per draft. A damaged file must not prevent migrating the
+// others.
+func TestLegacyDraftsAreMigrated(t *testing.T) {
 	node := newTestNode(t)
-	data := t.TempDir()
-	dir := filepath.Join(data, "drafts")
+	dataDir := t.TempDir()
+	dir := filepath.Join(dataDir, "drafts")
 	call := &apiv1.DraftsCall{}
 	node.putDraft("a", time.Hour, 10)(call)
 	draft, err := call.Put.MarshalVT()
@@ -175,11 +175,11 @@ func TestDraftsOfOlderReleaseAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node.restart(data)
+	node.restart(dataDir)
 	node.wantDrafts("after an upgrade", "a", node.hubKey1, nil)
-	node.restart(data)
+	node.restart(dataDir)
 	node.wantDrafts("after another start", "a", node.hubKey1, nil)
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the old files are left: %v", err)
+		t.Errorf("the legacy directory was not removed: %v", err)
 	}
 }
