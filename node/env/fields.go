@@ -7,8 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ErrCursor is the error for an invalid cursor. A cursor comes with each page of a list, and the request
-// for the next page must contain it.
+// ErrCursor is the error for an invalid pagination cursor.
 var ErrCursor = errors.New("after: is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
 
 // ParseOptional parses an optional field of a request. It returns the zero value for an empty field.
@@ -19,7 +18,7 @@ func ParseOptional[T any](text string, parse func(string) (T, error)) (value T, 
 	return value, err
 }
 
-// ParseReporter parses the field reporter of a request.
+// ParseReporter parses a request's reporter field, the pseudonymous ID of an institution.
 func ParseReporter(text string) (risk.ID, error) {
 	id, err := risk.ParseID(text)
 	if err != nil {
