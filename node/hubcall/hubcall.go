@@ -1,6 +1,9 @@
-// Package hubcall reads calls that only the hub is allowed to make. A call is signed with one of the hub's
-// keys. The signature also covers a domain, which is a text that differs for each kind of call. So the
-// signature is not valid for another kind of call, or for a command.
+// Package hubcall authenticates calls that only the hub, the institution that administers the
+// network, may make.
+//
+// A call is signed with one of the hub's keys. The signature also covers a domain string that is
+// specific to the kind of call, so it cannot be replayed as another kind of call or as a ledger
+// command.
 package hubcall
 
 import (
@@ -16,20 +19,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Keys returns the keys of all institutions, and the id of the hub. The store implements it.
+// Keys provides the hub's ID and the public keys of all institutions. The store implements it.
 type Keys interface {
 	Network() (*risk.Network, error)
 	AuthorKeys() ([]*risk.AuthorKey, error)
 }
 
-// Request contains a call as signed bytes.
+// Request carries a signed, encoded call.
 type Request interface {
 	GetCall() []byte
 	GetKey() string
 	GetSignature() []byte
 }
 
-// Call is a decoded call. It names the network that it was made for, and the time.
+// Call is a decoded call. It is bound to one network and time.
 type Call interface {
 	UnmarshalVT([]byte) error
 	GetNetworkId() []byte
@@ -39,11 +42,13 @@ type Call interface {
 // maxSkewMillis is the largest allowed difference between a call's time and the node's clock.
 const maxSkewMillis = risk.MaxAheadMillis
 
-// Read decodes the call of a request. It refuses a call without a valid signature by a current key of the
-// hub, a call for another network, and a call that was signed minutes ago. errorStart is the beginning of
-// the error for callers without such a key, such as "drafts are".
-func Read(keys Keys, now time.Time, domain, errorStart string, request Request, call Call) error {
-	network, err := verify(keys, now, domain, errorStart, request)
+// Read verifies request and decodes it into call. The request must be signed with a current key of
+// the hub, be for this network, and be recent.
+//
+// errPrefix, such as "drafts are", starts the error message "… only for holders of a current
+// signing key of the hub".
+func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, call Call) error {
+	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {
 		return err
 	}
@@ -59,7 +64,7 @@ func Read(keys Keys, now time.Time, domain, errorStart string, request Request, 
 	return nil
 }
 
-func verify(keys Keys, now time.Time, domain, errorStart string, request Request) (*risk.Network, error) {
+func verify(keys Keys, now time.Time, domain, errPrefix string, request Request) (*risk.Network, error) {
 	network, err := keys.Network()
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -75,7 +80,7 @@ func verify(keys Keys, now time.Time, domain, errorStart string, request Request
 		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
 	})
 	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set yours as signing_key in the profile", errorStart)
+		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set yours as signing_key in the profile", errPrefix)
 	}
 	return network, nil
 }
