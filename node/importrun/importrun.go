@@ -1,5 +1,6 @@
-// Package importrun recognises imports in the ledger. An import is a run of commands with which one reporter makes or
-// revises listings. The ledger does not say where an import ends, so the time between two commands decides.
+// Package importrun detects bulk imports in the ledger. An import is a series of commands with
+// which one institution, the reporter, creates or revises blacklist listings. The ledger does not
+// mark the end of an import, so it is inferred from the gaps between commands.
 package importrun
 
 import (
@@ -13,20 +14,20 @@ import (
 )
 
 const (
-	// MaxPause is [risk.ImportPause] in milliseconds: the longest time between two commands of an
-	// import that make or revise listings.
+	// MaxPause is the longest gap between two commands of an import, in milliseconds.
 	MaxPause = int64(risk.ImportPause / time.Millisecond)
-	// MaxLiftPause is the longest time before a command that lifts older listings, in milliseconds.
-	// An import ends with such commands if the new list lacks subjects of the older list.
+	// MaxLiftPause is the longest gap before a command that only lifts (removes) listings, in
+	// milliseconds. An import ends with such commands if the new list drops entries of the old
+	// list.
 	MaxLiftPause = int64(60_000)
 )
 
-// Leaves returns leaves of the ledger. The store implements it.
+// Leaves provides the ledger's entries, called leaves. The store implements it.
 type Leaves interface {
 	Leaf(index uint64) ([]byte, error)
 }
 
-// Read returns a command with its leaf. Both are nil for a leaf that this node does not have.
+// Read returns the leaf at index and its command. Both are nil if this node does not have the leaf.
 func Read(ledger Leaves, index uint64) (*risk.Leaf, *risk.Command, error) {
 	raw, err := ledger.Leaf(index)
 	if errors.Is(err, store.ErrNotHeld) || err == nil && raw == nil {
@@ -46,18 +47,18 @@ func Read(ledger Leaves, index uint64) (*risk.Leaf, *risk.Command, error) {
 	return leaf, command, nil
 }
 
-// Reports has the changes that one command has made to listings.
+// Reports summarizes the listing changes made by one command.
 type Reports struct {
 	Author           risk.ID
 	At               int64            // time of the command, in Unix ms
-	ReportedListings []risk.ListingID // listings that were made, revised, renewed or resumed
+	ReportedListings []risk.ListingID // created, revised, renewed or resumed
 
-	liftedListings []risk.ListingID // listings that the command has ended
-	hasLiftedError bool             // a listing was lifted as an error
+	liftedListings []risk.ListingID
+	hasLiftedError bool // some listing was lifted as a mistake
 }
 
-// ReportsOf returns the reports in a leaf. They are empty if the leaf has another kind of command,
-// or a refused command.
+// ReportsOf summarizes the command at a leaf. The result is empty if the command was refused or
+// does not change listings.
 func ReportsOf(index uint64, leaf *risk.Leaf, command *risk.Command) *Reports {
 	r := &Reports{At: leaf.At}
 	if _, isListings := command.Params.(*risk.Listings); !isListings || leaf.Refusal != risk.Accepted {
@@ -78,23 +79,24 @@ func ReportsOf(index uint64, leaf *risk.Leaf, command *risk.Command) *Reports {
 	return r
 }
 
-// Run is an import. It grows while more commands of the import are read.
+// Run is an import.
 type Run struct {
 	Reporter risk.ID
-	From, To uint64 // leaves; To is the first leaf after the import
+	From, To uint64 // the leaves [From, To)
 	At, End  int64  // times of the first and the last command, in Unix ms
-	Listings int    // made or revised
+	Listings int    // number of listings reported
 }
 
-// NewRun returns the import that begins with some reports.
+// NewRun returns an import that starts with the command at index.
 func NewRun(index uint64, r *Reports) Run {
 	return Run{Reporter: r.Author, From: index, To: index + 1, At: r.At, End: r.At, Listings: len(r.ReportedListings)}
 }
 
-// Add adds the reporter's next command to the import if the command belongs to the import. It reports
-// whether it has added the command. A command that only lifts listings does not belong to the import if the
-// import itself has made one of these listings, or if a listing was lifted as an error. In both cases a
-// colleague has sent the command.
+// Add extends the import with the reporter's next command if the command belongs to it, and reports
+// whether it did.
+//
+// A command that only lifts listings is treated as a manual correction, not as part of the import,
+// if it lifts a listing as a mistake or lifts a listing that this import created.
 func (run *Run) Add(index uint64, r *Reports) bool {
 	switch {
 	case len(r.ReportedListings) > 0:

@@ -7,22 +7,22 @@ import (
 )
 
 func TestAddRecognisesTheCommandsOfAnImport(t *testing.T) {
-	old, listed := risk.ListingID{Leaf: 3}, risk.ListingID{Leaf: 20}
+	oldListing, importedListing := risk.ListingID{Leaf: 3}, risk.ListingID{Leaf: 20}
 	for name, c := range map[string]struct {
 		next Reports
 		want bool
 	}{
-		"the next part of the list":                         {Reports{At: 2_000, ReportedListings: []risk.ListingID{listed}}, true},
-		"another import after a pause":                      {Reports{At: 2_001, ReportedListings: []risk.ListingID{listed}}, false},
-		"older listings that the new list lacks are lifted": {Reports{At: 60_000, liftedListings: []risk.ListingID{old}}, true},
-		"older listings are lifted much later":              {Reports{At: 60_001, liftedListings: []risk.ListingID{old}}, false},
-		"a colleague lifts what the import listed":          {Reports{At: 1, liftedListings: []risk.ListingID{old, listed}}, false},
-		"a colleague lifts an error":                        {Reports{At: 1, liftedListings: []risk.ListingID{old}, hasLiftedError: true}, false},
-		"a command that changes no listing":                 {Reports{At: 1}, false},
+		"the next part of the list":              {Reports{At: 2_000, ReportedListings: []risk.ListingID{importedListing}}, true},
+		"another import after a pause":           {Reports{At: 2_001, ReportedListings: []risk.ListingID{importedListing}}, false},
+		"lifting listings dropped from the list": {Reports{At: 60_000, liftedListings: []risk.ListingID{oldListing}}, true},
+		"older listings are lifted much later":   {Reports{At: 60_001, liftedListings: []risk.ListingID{oldListing}}, false},
+		"manually lifting an imported listing":   {Reports{At: 1, liftedListings: []risk.ListingID{oldListing, importedListing}}, false},
+		"manually lifting a mistake":             {Reports{At: 1, liftedListings: []risk.ListingID{oldListing}, hasLiftedError: true}, false},
+		"a command that changes no listing":      {Reports{At: 1}, false},
 	} {
-		run := NewRun(20, &Reports{ReportedListings: []risk.ListingID{listed}})
+		run := NewRun(20, &Reports{ReportedListings: []risk.ListingID{importedListing}})
 		if got := run.Add(22, &c.next); got != c.want || got && (run.To != 23 || run.End != c.next.At) || !got && run.To != 21 {
-			t.Errorf("%s: belongs to the import: %t; it ends before leaf %d at %d", name, got, run.To, run.End)
+			t.Errorf("%s: got Add = %t, To = %d, End = %d", name, got, run.To, run.End)
 		}
 	}
 }
@@ -38,6 +38,6 @@ func TestReportsOfACommand(t *testing.T) {
 	}
 	leaf.Refusal = risk.NotPermitted
 	if r := ReportsOf(9, leaf, command); len(r.ReportedListings)+len(r.liftedListings) != 0 {
-		t.Errorf("a refused command has the reports %+v", r)
+		t.Errorf("refused command: got %+v, want no listings", r)
 	}
 }
