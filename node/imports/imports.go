@@ -1,9 +1,9 @@
-// Package imports counts the subjects of a list that were in the institution's own recent payments, before
-// the institution reports the list to the network. If the number is unusually high, the list perhaps
-// contains honest merchants by mistake:
+// Package imports sanity-checks a blacklist before an institution imports it. It counts how many of
+// the list's entries appeared in the institution's own recent payments. An unusually high count
+// suggests that the list contains legitimate merchants by mistake.
 //
-// - imports.go: searches the journals of answered checks, at all nodes of the institution
-// - shares.go: compares an import with earlier imports of the same list
+//   - imports.go: searches the journals of past checks on all of the institution's nodes
+//   - shares.go: compares an import with earlier imports of the same list
 package imports
 
 import (
@@ -23,24 +23,24 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Journal remembers answered checks. Package lookback implements it.
+// Journal is the record of past checks. Package lookback implements it.
 type Journal interface {
-	// FindPaid returns the indexes of the tokens (keyed hashes of identifiers) that were in allowed
-	// payments. since is the time of the oldest check in the journal, or zero if the journal is empty.
-	// hasJournal is false if the node has no journal.
+	// FindPaid returns the indexes of the tokens (hashed identifiers) that appeared in allowed
+	// payments. since is the time of the oldest check in the journal, or zero if the journal is
+	// empty.
 	FindPaid(kind risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error)
 }
 
-// Inbox has the entries for the institution's people.
+// Inbox holds notifications for the institution's staff.
 type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 	Get(id string) *apiv1.InboxEntry
 }
 
-// State has the listings. The store implements it.
+// State provides the current listings. The store implements it.
 type State interface{ Reader() *store.Reader }
 
-// Service answers the institution's programs and its other nodes.
+// Service implements the Imports API.
 type Service struct {
 	apiv1.UnimplementedImportsServer
 	*env.Env
@@ -48,87 +48,85 @@ type Service struct {
 	state   State
 	checker *check.Checker
 	inbox   Inbox
-	lists   *shared.Set // the last imports of each list, by its name
+	lists   *shared.Set // recent imports, by list name
 }
 
-// New returns the service of a node. The node's state must be open already.
+// New returns a Service. The state must already be open.
 func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker, inbox Inbox) (*Service, error) {
 	lists, err := records.Open(shared.Kind{Name: "imports", MaxRecords: maxLists, MaxBytes: maxLists * maxListBytes, RemovedRetention: 48 * time.Hour})
 	return &Service{Env: e, journal: journal, state: state, checker: checker, inbox: inbox, lists: lists}, err
 }
 
 const (
-	tokenBytes = len(risk.Token{})
-	// maxTokens is the highest number of tokens in a request.
+	tokenSize = len(risk.Token{})
+	// maxTokens is the maximum number of tokens in a request.
 	maxTokens = 1 << 16
-	// siblingTimeout is how long FindPaid waits for the answer of another node.
+	// siblingTimeout is how long FindPaid waits for another node of the institution.
 	siblingTimeout = 10 * time.Second
 )
 
-// FindPaid returns which subjects were in recent payments, according to the journals of all nodes of the
-// institution.
+// FindPaid reports which tokens appeared in recent payments at any of the institution's nodes.
 func (s *Service) FindPaid(ctx context.Context, req *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error) {
-	kind, tokens, err := readTokens(req)
+	kind, tokens, err := parseTokens(req)
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.findLocally(kind, tokens)
+	resp, err := s.findLocally(kind, tokens)
 	if err != nil || req.Alone {
-		return out, err
+		return resp, err
 	}
 	siblings, err := s.Siblings()
 	if err != nil {
 		return nil, err
 	}
-	answers, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.FindPaidResponse, error) {
+	responses, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.FindPaidResponse, error) {
 		ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
 		defer cancel()
 		return apiv1.NewImportsClient(conn).FindPaid(ctx, &apiv1.FindPaidRequest{Kind: req.Kind, Tokens: req.Tokens, Alone: true})
 	})
-	for i, answer := range answers {
+	for i, siblingResp := range responses {
 		if errs[i] != nil {
-			out.Silent = append(out.Silent, siblings[i].Name)
+			resp.Silent = append(resp.Silent, siblings[i].Name)
 			continue
 		}
-		mergeAnswer(out, answer)
+		mergeResponse(resp, siblingResp)
 	}
-	out.Listed, err = s.findListed(req.Reporter, kind, tokens, out.Paid)
-	return out, err
+	resp.Listed, err = s.findListed(req.Reporter, kind, tokens, resp.Paid)
+	return resp, err
 }
 
-func readTokens(req *apiv1.FindPaidRequest) (kind risk.Kind, tokens []risk.Token, err error) {
+func parseTokens(req *apiv1.FindPaidRequest) (kind risk.Kind, tokens []risk.Token, err error) {
 	if len(req.Tokens) == 0 {
 		return 0, nil, nil
 	}
 	if kind, err = risk.ParseKind(req.Kind); err != nil {
 		return 0, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	if len(req.Tokens)%tokenBytes != 0 || len(req.Tokens) > maxTokens*tokenBytes {
-		return 0, nil, status.Errorf(codes.InvalidArgument, "tokens: has %d bytes; give %d for each token, and %d tokens at most", len(req.Tokens), tokenBytes, maxTokens)
+	if len(req.Tokens)%tokenSize != 0 || len(req.Tokens) > maxTokens*tokenSize {
+		return 0, nil, status.Errorf(codes.InvalidArgument, "tokens: has %d bytes; give %d for each token, and %d tokens at most", len(req.Tokens), tokenSize, maxTokens)
 	}
-	for chunk := range slices.Chunk(req.Tokens, tokenBytes) {
+	for chunk := range slices.Chunk(req.Tokens, tokenSize) {
 		tokens = append(tokens, risk.Token(chunk))
 	}
 	return kind, tokens, nil
 }
 
-// findLocally searches the journal of this node.
 func (s *Service) findLocally(kind risk.Kind, tokens []risk.Token) (*apiv1.FindPaidResponse, error) {
 	indexes, since, hasJournal, err := s.journal.FindPaid(kind, tokens)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	out := &apiv1.FindPaidResponse{Paid: indexes}
+	resp := &apiv1.FindPaidResponse{Paid: indexes}
 	if !hasJournal {
-		out.WithoutJournal = []string{s.nodeName()}
+		resp.WithoutJournal = []string{s.nodeName()}
 	}
 	if !since.IsZero() {
-		out.SinceMs = since.UnixMilli()
+		resp.SinceMs = since.UnixMilli()
 	}
-	return out, nil
+	return resp, nil
 }
 
-// nodeName returns the name of this node in its record.
+// nodeName returns this node's registered name, falling back to its ID.
 func (s *Service) nodeName() string {
 	nodes, err := s.Nodes()
 	if err == nil {
@@ -139,21 +137,20 @@ func (s *Service) nodeName() string {
 	return s.ID.String()
 }
 
-// mergeAnswer adds the answer of another node.
-func mergeAnswer(out, other *apiv1.FindPaidResponse) {
-	if len(other.Paid) > 0 {
-		out.Paid = append(out.Paid, other.Paid...)
-		slices.Sort(out.Paid)
-		out.Paid = slices.Compact(out.Paid)
+func mergeResponse(dst, src *apiv1.FindPaidResponse) {
+	if len(src.Paid) > 0 {
+		dst.Paid = append(dst.Paid, src.Paid...)
+		slices.Sort(dst.Paid)
+		dst.Paid = slices.Compact(dst.Paid)
 	}
-	if other.SinceMs != 0 && (out.SinceMs == 0 || other.SinceMs < out.SinceMs) {
-		out.SinceMs = other.SinceMs
+	if src.SinceMs != 0 && (dst.SinceMs == 0 || src.SinceMs < dst.SinceMs) {
+		dst.SinceMs = src.SinceMs
 	}
-	out.WithoutJournal = append(out.WithoutJournal, other.WithoutJournal...)
+	dst.WithoutJournal = append(dst.WithoutJournal, src.WithoutJournal...)
 }
 
-// findListed returns the indexes of the tokens that the reporter has already listed in a way that can stop
-// payments. It examines only the tokens with the given indexes.
+// findListed returns the subset of indexes whose tokens already have a listing by reporter that can
+// stop payments.
 func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Token, indexes []uint32) (listed []uint32, err error) {
 	reporterID, err := env.ParseOptional(reporter, env.ParseReporter)
 	if err != nil {
@@ -166,15 +163,15 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 	now := max(s.Now().UnixMilli(), view.Time)
 	reader := s.state.Reader()
 	for _, index := range indexes {
-		if int(index) >= len(tokens) { // another node returned a wrong index
+		if int(index) >= len(tokens) { // invalid index from another node
 			continue
 		}
-		list, _, err := reader.StandingAt(view.Version, kind, tokens[index], now)
+		listings, _, err := reader.StandingAt(view.Version, kind, tokens[index], now)
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		if slices.ContainsFunc(list, func(standing risk.Standing) bool {
-			return standing.Listing.Reporter == reporterID && canStopPayments(&standing, now)
+		if slices.ContainsFunc(listings, func(listing risk.Standing) bool {
+			return listing.Listing.Reporter == reporterID && canStopPayments(&listing, now)
 		}) {
 			listed = append(listed, index)
 		}
@@ -182,8 +179,8 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 	return listed, nil
 }
 
-// canStopPayments reports whether a listing is in force and is of a kind that can stop payments. A
-// listing on the watch list, or of a victim, cannot.
+// canStopPayments reports whether a listing can currently stop payments. Watch list entries and
+// listings of victims cannot.
 func canStopPayments(listing *risk.Standing, now int64) bool {
 	return listing.ActiveAt(now) && listing.Listing.Item.List != risk.ListWatch && listing.Body.Part != risk.PartVictim
 }

@@ -16,15 +16,14 @@ import (
 )
 
 const (
-	// minUnusualPaid is the lowest number of paid subjects that can be unusual. A paid subject of
-	// an import was in a recent payment of the institution.
+	// minUnusualPaid is the minimum number of paid subjects in an unusual import. A subject is an
+	// entry of the imported blacklist. It is "paid" if it appeared in one of the institution's
+	// recent payments.
 	minUnusualPaid = 20
-	// unusualFactor is how many times the share or the number of paid subjects must be higher than
-	// in earlier imports to be unusual.
+	// unusualFactor is the increase over earlier imports that counts as unusual.
 	unusualFactor = 10
-	// maxSavedImports is how many imports of a list are remembered. The first import of a list is not
-	// typical, because it names many subjects for the first time. It is forgotten after this many
-	// later imports.
+	// maxSavedImports is the number of imports remembered per list. It is small so that a list's
+	// atypical first import soon drops out of the baseline.
 	maxSavedImports = 7
 	// listRetention is how long a list is remembered after its last import.
 	listRetention = 400 * 24 * time.Hour
@@ -34,22 +33,21 @@ const (
 	maxListName  = 64
 )
 
-// JudgeImport reports whether an import is unusual, because unusually many subjects of its list were in the
-// institution's own recent payments. It is called before the import is made.
+// JudgeImport reports whether a planned import has unusually many paid subjects.
 func (s *Service) JudgeImport(ctx context.Context, share *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
 	if err := validateShare(share); err != nil {
 		return nil, err
 	}
 	s.lists.Refresh(ctx)
-	earlier, err := s.comparableImports(share.List)
+	baseline, err := s.baselineImports(share.List)
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.JudgeImportResponse{Unusual: isUnusual(share, earlier), Stop: s.Config.Imports.Stop}
-	for _, previous := range earlier {
-		out.Largest = max(out.Largest, previous.Subjects)
+	resp := &apiv1.JudgeImportResponse{Unusual: isUnusual(share, baseline), Stop: s.Config.Imports.Stop}
+	for _, previous := range baseline {
+		resp.Largest = max(resp.Largest, previous.Subjects)
 	}
-	return out, nil
+	return resp, nil
 }
 
 func validateShare(share *apiv1.ImportShare) error {
@@ -65,30 +63,29 @@ func validateShare(share *apiv1.ImportShare) error {
 	return nil
 }
 
-// isUnusual compares an import with earlier imports. If there are no earlier imports,
-// minUnusualPaid paid subjects are unusual. If the share of earlier imports was above a tenth, no
-// import can have ten times that share. So ten times the highest number of paid subjects is unusual
-// too.
-func isUnusual(share *apiv1.ImportShare, earlier []*apiv1.KeptImport) bool {
+// isUnusual reports whether the share or the number of paid subjects is unusualFactor times the
+// baseline. The number is checked too, because a share above a tenth cannot grow tenfold. Without a
+// baseline, any import with minUnusualPaid paid subjects is unusual.
+func isUnusual(share *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
 	var subjects, paid, maxPaid uint64
-	for _, previous := range earlier {
+	for _, previous := range baseline {
 		subjects, paid, maxPaid = subjects+previous.Subjects, paid+previous.Paid, max(maxPaid, previous.Paid)
 	}
 	return share.Paid >= minUnusualPaid &&
 		(float64(share.Paid)*float64(subjects) >= unusualFactor*float64(paid)*float64(share.Subjects) || share.Paid >= unusualFactor*maxPaid)
 }
 
-// comparableImports returns the imports of a list with which a new import is compared. It leaves
-// out unusual imports that nobody has confirmed.
-func (s *Service) comparableImports(list string) ([]*apiv1.KeptImport, error) {
+// baselineImports returns a list's earlier imports, except unusual imports that nobody has
+// confirmed.
+func (s *Service) baselineImports(list string) ([]*apiv1.KeptImport, error) {
 	saved, err := s.savedImports(list)
 	return slices.DeleteFunc(saved, func(previous *apiv1.KeptImport) bool { return previous.Entry != "" && !s.isConfirmed(previous.Entry) }), err
 }
 
-// savedImports returns all remembered imports of a list, also unusual ones.
+// savedImports returns all remembered imports of a list.
 func (s *Service) savedImports(list string) ([]*apiv1.KeptImport, error) {
-	record, isKnown := s.lists.Get(list)
-	if !isKnown || list == "" {
+	record, ok := s.lists.Get(list)
+	if !ok || list == "" {
 		return nil, nil
 	}
 	saved := &apiv1.KeptImports{}
@@ -98,15 +95,13 @@ func (s *Service) savedImports(list string) ([]*apiv1.KeptImport, error) {
 	return saved.Imports, nil
 }
 
-// isConfirmed reports whether a person has closed the entry of an unusual import with the result
-// that the import was right.
-func (s *Service) isConfirmed(entry string) bool {
-	return entry != "" && s.inbox.Get(entry).GetResult() == risk.FoundRight.String()
+// isConfirmed reports whether a user closed an unusual import's inbox entry as correct.
+func (s *Service) isConfirmed(entryID string) bool {
+	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundRight.String()
 }
 
-// NoteImport records an import, and adds an entry to the inbox if the import is unusual. The entry comes
-// first: if the node crashes between the two, the unusual import is not recorded and does not count as
-// usual later.
+// NoteImport records an import, and creates an inbox entry if it is unusual. The entry is created
+// first, so that a crash in between cannot add an unreviewed import to the baseline.
 func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) (*apiv1.NoteImportResponse, error) {
 	share := req.GetShare()
 	if err := validateShare(share); err != nil {
@@ -116,14 +111,14 @@ func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) 
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	s.lists.Refresh(ctx)
-	earlier, err := s.comparableImports(share.GetList())
+	baseline, err := s.baselineImports(share.GetList())
 	if err != nil {
 		return nil, err
 	}
-	out := &apiv1.NoteImportResponse{}
-	if isUnusual(share, earlier) && !req.Confirmed {
-		out.Entry = fmt.Sprintf("import-%d-%d", req.From, req.To)
-		if err := s.inbox.Put(out.Entry, func(e *apiv1.InboxEntry) bool {
+	resp := &apiv1.NoteImportResponse{}
+	if isUnusual(share, baseline) && !req.Confirmed {
+		resp.Entry = fmt.Sprintf("import-%d-%d", req.From, req.To)
+		if err := s.inbox.Put(resp.Entry, func(e *apiv1.InboxEntry) bool {
 			e.What, e.Kind, e.Count, e.Subjects = "import_hits_payees", req.Kind, uint32(share.Paid), share.Subjects
 			e.SinceMs, e.UndoFrom, e.UndoTo = req.SinceMs, req.From, req.To
 			return true
@@ -132,12 +127,12 @@ func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) 
 		}
 	}
 	if share.GetList() == "" {
-		return out, nil
+		return resp, nil
 	}
-	return out, s.saveImport(share, out.Entry)
+	return resp, s.saveImport(share, resp.Entry)
 }
 
-func (s *Service) saveImport(share *apiv1.ImportShare, entry string) error {
+func (s *Service) saveImport(share *apiv1.ImportShare, entryID string) error {
 	return s.lists.Change(func() ([]shared.Record, error) {
 		saved, err := s.savedImports(share.List)
 		if err != nil {
@@ -145,10 +140,10 @@ func (s *Service) saveImport(share *apiv1.ImportShare, entry string) error {
 		}
 		for _, previous := range saved {
 			if s.isConfirmed(previous.Entry) {
-				previous.Entry = "" // stays confirmed after the inbox has deleted the entry
+				previous.Entry = "" // stay confirmed even after the inbox entry expires
 			}
 		}
-		saved = append(saved, &apiv1.KeptImport{Subjects: share.Subjects, Paid: share.Paid, Entry: entry})
+		saved = append(saved, &apiv1.KeptImport{Subjects: share.Subjects, Paid: share.Paid, Entry: entryID})
 		value, err := (&apiv1.KeptImports{Imports: saved[max(0, len(saved)-maxSavedImports):]}).MarshalVT()
 		return []shared.Record{{ID: share.List, Value: string(value), EndsAt: s.Now().Add(listRetention).UnixMilli()}}, err
 	})
