@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Chunk returns the part of the ledger that ends before a leaf, for a node that lacks this part.
+// Chunk serves the ledger entries (leaves) just before req.Before to a node that is missing them.
 func (s *Server) Chunk(req *apiv1.ChunkRequest) (*apiv1.ChunkResponse, error) {
 	chunk, err := s.State.ReadChunk(req.Before)
 	if errors.Is(err, store.ErrNotHeld) {
@@ -28,16 +28,16 @@ func (s *Server) Chunk(req *apiv1.ChunkRequest) (*apiv1.ChunkResponse, error) {
 }
 
 const (
-	firstRetry    = 50 * time.Millisecond // short, because connections may just be starting; doubles with each retry
-	backfillRetry = 5 * time.Second
-	chunkTimeout  = 30 * time.Second
+	minBackfillDelay = 50 * time.Millisecond // doubles with each retry
+	maxBackfillDelay = 5 * time.Second
+	chunkTimeout     = 30 * time.Second
 )
 
-// Backfill fetches the older part of the ledger, if this node was restored from a snapshot, which does not
-// have that part. It goes backwards, and asks any node that has the next chunk. Each chunk is verified
-// against the tree that this node trusts already, so it does not matter which node sent it.
+// Backfill fetches the older part of the ledger, which is missing after a restore from a snapshot.
+// It works backwards, one chunk at a time. Each chunk is verified against the Merkle tree that this
+// node already trusts, so any node can supply it.
 func (s *Server) Backfill(ctx context.Context) error {
-	missingLeaves, retry := uint64(0), firstRetry
+	missingLeaves, delay := uint64(0), minBackfillDelay
 	for {
 		before := s.State.LedgerFrom()
 		if before == 0 {
@@ -45,7 +45,7 @@ func (s *Server) Backfill(ctx context.Context) error {
 				s.Log.Info("the ledger is complete", "fetched", missingLeaves)
 				missingLeaves = 0
 			}
-			if !env.Pause(ctx, time.Second) { // a snapshot may arrive at any time
+			if !env.Pause(ctx, time.Second) { // keep polling: a snapshot may be installed at any time
 				return nil
 			}
 			continue
@@ -56,32 +56,32 @@ func (s *Server) Backfill(ctx context.Context) error {
 		}
 		if err := s.fetchChunk(ctx, before); err != nil {
 			if s.State.Err() != nil || ctx.Err() != nil {
-				return nil // the goroutine that applies commands reports the reason
+				return nil // the apply loop reports state errors
 			}
 			s.Log.Debug("the beginning of the ledger could not be fetched yet", "error", err)
-			if !env.Pause(ctx, retry) {
+			if !env.Pause(ctx, delay) {
 				return nil
 			}
-			retry = min(2*retry, backfillRetry)
+			delay = min(2*delay, maxBackfillDelay)
 			continue
 		}
-		retry = firstRetry
+		delay = minBackfillDelay
 	}
 }
 
-// fetchChunk tries one node after the other, beginning with the node that sent the last chunk.
+// fetchChunk tries each peer in turn, starting with the peer that supplied the previous chunk.
 func (s *Server) fetchChunk(ctx context.Context, before uint64) error {
 	if err := s.Hold(); err != nil {
 		return err
 	}
-	others, err := s.OtherNodes()
+	peers, err := s.OtherNodes()
 	if err != nil {
 		return err
 	}
 	lastErr := errors.New("no other node is known")
-	for i := range others {
-		source := (s.chunkSource + i) % len(others)
-		if lastErr = s.fetchChunkFrom(ctx, others[source], before); lastErr == nil {
+	for i := range peers {
+		source := (s.chunkSource + i) % len(peers)
+		if lastErr = s.fetchChunkFrom(ctx, peers[source], before); lastErr == nil {
 			s.chunkSource = source
 			return nil
 		}
