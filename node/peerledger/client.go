@@ -1,8 +1,8 @@
-// Package peerledger reads the ledgers of other nodes over HTTP, and verifies everything that it
-// reads.
+// Package peerledger reads other nodes' ledgers over HTTP and verifies everything it reads. A
+// ledger is a Merkle tree log, served as checkpoints and tiles.
 //
-//   - client.go: the ledger that a node signs, and how it compares with this node's ledger
-//   - knownledger.go: a ledger with a known head (size and root), which any node can serve
+//   - client.go: fetches a node's signed checkpoint and compares its ledger with ours
+//   - knownledger.go: reads a ledger whose size and root are already trusted
 package peerledger
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Client reads the ledger of another node. It connects with this node's certificate.
+// Client reads another node's ledger, authenticating with this node's certificate.
 type Client struct {
 	Node *risk.PutNode
 	HTTP *http.Client
@@ -53,25 +53,24 @@ func New(creds *identity.Credentials, dial consensus.Dialer, node *risk.PutNode)
 	}}}}
 }
 
-// Close ends the connections that nobody uses.
+// Close closes idle connections.
 func (c *Client) Close() { c.HTTP.CloseIdleConnections() }
 
-// Checkpoint fetches the newest checkpoint of the node and verifies it with the log
-// keys in the given node records.
+// Checkpoint fetches and verifies the node's latest checkpoint. nodes supplies the keys for
+// verifying cosignatures.
 func (c *Client) Checkpoint(ctx context.Context, origin string, nodes []*risk.PutNode) (*SignedLedger, error) {
 	note, err := c.fetch(ctx, "checkpoint", ledger.MaxCheckpointBytes)
 	if err != nil {
 		return nil, err
 	}
-	l, err := Open(note, origin, nodes, c.Node)
+	signed, err := Open(note, origin, nodes, c.Node)
 	if err != nil {
 		return nil, err
 	}
-	l.Client = c
-	return l, nil
+	signed.Client = c
+	return signed, nil
 }
 
-// requestTimeout is how long a client waits for one answer.
 const requestTimeout = 10 * time.Second
 
 func (c *Client) fetch(ctx context.Context, path string, limit int) ([]byte, error) {
@@ -98,68 +97,68 @@ func (c *Client) fetch(ctx context.Context, path string, limit int) ([]byte, err
 	return data, nil
 }
 
-// SignedLedger is the ledger of another node, as the node's signed checkpoint describes it.
+// SignedLedger is another node's ledger as of a checkpoint that the node signed.
 type SignedLedger struct {
 	*Client
 	ledger.Checkpoint
-	// Cosigners names the other institutions whose nodes have signed the same checkpoint. Without
-	// such an institution, the node may have invented the size.
+	// Cosigners lists the other institutions that signed the same checkpoint. Without a cosigner,
+	// the node could be lying about the size.
 	Cosigners []string
 }
 
-// IsCosigned reports whether a node of another institution has confirmed the ledger.
+// IsCosigned reports whether another institution has signed the checkpoint.
 func (l *SignedLedger) IsCosigned() bool { return len(l.Cosigners) > 0 }
 
-// Open verifies a checkpoint that a node has signed, and the cosignatures
-// of nodes of other institutions.
+// Open verifies node's signature on a checkpoint, and collects the valid cosignatures of other
+// institutions.
 func Open(note []byte, origin string, nodes []*risk.PutNode, node *risk.PutNode) (*SignedLedger, error) {
 	head, err := OpenSigned(note, origin, node)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", node.Name, err)
 	}
-	l := &SignedLedger{Checkpoint: head}
+	signed := &SignedLedger{Checkpoint: head}
 	for _, other := range nodes {
-		if other.Institution == node.Institution || slices.Contains(l.Cosigners, other.Institution) {
+		if other.Institution == node.Institution || slices.Contains(signed.Cosigners, other.Institution) {
 			continue
 		}
 		verifier, err := ledger.NewCosignatureVerifier(CosignerName(origin, other.Node), other.LogKey.Bytes[:])
 		if err != nil {
-			continue // its record has no valid log key
+			continue // invalid key in the node record
 		}
 		if _, _, err := ledger.OpenCheckpoint(note, origin, verifier); err == nil {
-			l.Cosigners = append(l.Cosigners, other.Institution)
+			signed.Cosigners = append(signed.Cosigners, other.Institution)
 		}
 	}
-	return l, nil
+	return signed, nil
 }
 
-// Relation says how another node's ledger relates to this node's ledger.
+// Relation describes another node's ledger relative to the local ledger.
 type Relation int
 
 const (
 	Equal   Relation = iota
-	Shorter          // this node's ledger continues the other ledger
-	Longer           // the other ledger continues this node's ledger
+	Shorter          // a prefix of the local ledger
+	Longer           // an extension of the local ledger
 	Forked           // the histories differ
 )
 
-// Compare says how the other node's ledger relates to this node's ledger, which has the given head and
-// hashes. It reads from the other node only if the other ledger is longer.
-func (l *SignedLedger) Compare(ctx context.Context, own risk.Head, hashes ledger.HashReader) (Relation, error) {
+// Compare compares l with the local ledger. It contacts the other node only if l is longer.
+func (l *SignedLedger) Compare(ctx context.Context, localHead risk.Head, localHashes ledger.HashReader) (Relation, error) {
 	switch {
-	case l.Size > own.Size:
-		return compareRoot(own.Size, ledger.Hash(own.Root), l.Hashes(ctx), Longer)
-	case l.Size == own.Size:
-		return compareRoot(l.Size, l.Root, hashes, Equal)
+	case l.Size > localHead.Size:
+		return compareRoot(localHead.Size, ledger.Hash(localHead.Root), l.Hashes(ctx), Longer)
+	case l.Size == localHead.Size:
+		return compareRoot(l.Size, l.Root, localHashes, Equal)
 	default:
-		return compareRoot(l.Size, l.Root, hashes, Shorter)
+		return compareRoot(l.Size, l.Root, localHashes, Shorter)
 	}
 }
 
-// compareRoot returns relation if the longer ledger had this root at this size, and Forked if not.
-func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, relation Relation) (Relation, error) {
+// compareRoot returns ifConsistent if the longer ledger had the given root at the given size, and
+// Forked otherwise.
+func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, ifConsistent Relation) (Relation, error) {
 	if size == 0 {
-		return relation, nil // every ledger continues an empty ledger
+		return ifConsistent, nil // an empty ledger is a prefix of every ledger
 	}
 	earlierRoot, err := ledger.RootAt(size, longer)
 	if err != nil {
@@ -168,7 +167,7 @@ func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, relati
 	if earlierRoot != root {
 		return Forked, nil
 	}
-	return relation, nil
+	return ifConsistent, nil
 }
 
 // Hashes returns a reader for the tree of the other node. It verifies each tile against the signed root.
@@ -200,7 +199,7 @@ func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, erro
 	return nil, fmt.Errorf("%s: leaf %d does not match its checkpoint", l.Node.Name, index)
 }
 
-// OpenSigned reads a checkpoint that a node has signed.
+// OpenSigned parses a checkpoint and verifies node's signature on it.
 func OpenSigned(note []byte, origin string, node *risk.PutNode) (ledger.Checkpoint, error) {
 	verifier, err := ledger.NewVerifier(origin, node.LogKey.Bytes[:])
 	if err != nil {

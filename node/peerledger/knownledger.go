@@ -8,21 +8,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// KnownLedger is a ledger whose size and root are known. It is read from another node. Everything in it is
-// verified against the head, so it does not matter which node serves it.
+// KnownLedger is a Merkle tree log with a trusted size and root. Its contents are fetched from
+// another node and verified against Head, so that node need not be trusted.
 type KnownLedger struct {
 	*Client
 	Head  risk.Head
-	tiles map[ledger.Tile][]byte // hash tiles that were fetched
+	tiles map[ledger.Tile][]byte // cache of hash tiles
 }
 
-// LedgerWithHead returns the ledger with this head. The ledger reads each part from the node when the part
-// is needed.
+// LedgerWithHead returns a KnownLedger that lazily fetches its contents through c.
 func (c *Client) LedgerWithHead(head risk.Head) *KnownLedger {
 	return &KnownLedger{c, head, map[ledger.Tile][]byte{}}
 }
 
-// hashes reads the tree.
+// hashes returns a verifying reader for the tree's hashes.
 func (l *KnownLedger) hashes(ctx context.Context) ledger.HashReader {
 	return ledger.TileHashes(l.Head.Size, ledger.Hash(l.Head.Root), func(t ledger.Tile) (data []byte, err error) {
 		data, ok := l.tiles[t]
@@ -36,7 +35,7 @@ func (l *KnownLedger) hashes(ctx context.Context) ledger.HashReader {
 	})
 }
 
-// RootAt returns the root that the ledger had at a size.
+// RootAt returns the root hash of the first size leaves.
 func (l *KnownLedger) RootAt(ctx context.Context, size uint64) (ledger.Hash, error) {
 	if size == l.Head.Size {
 		return ledger.Hash(l.Head.Root), nil
@@ -44,19 +43,20 @@ func (l *KnownLedger) RootAt(ctx context.Context, size uint64) (ledger.Hash, err
 	return ledger.RootAt(size, l.hashes(ctx))
 }
 
-// CommandsFrom returns the ids of the commands in the leaves from an index on.
+// CommandsFrom returns the IDs of all commands at or after index from. It reads whole tiles, so it
+// may also return some earlier commands.
 func (l *KnownLedger) CommandsFrom(ctx context.Context, from uint64) (map[risk.Hash]bool, error) {
 	commands := map[risk.Hash]bool{}
-	for first := from / ledger.TileWidth * ledger.TileWidth; first < l.Head.Size; first += ledger.TileWidth {
-		width := int(min(ledger.TileWidth, l.Head.Size-first))
-		leaves, err := l.fetchLeaves(ctx, first, width)
+	for firstIndex := from / ledger.TileWidth * ledger.TileWidth; firstIndex < l.Head.Size; firstIndex += ledger.TileWidth {
+		width := int(min(ledger.TileWidth, l.Head.Size-firstIndex))
+		leaves, err := l.fetchLeaves(ctx, firstIndex, width)
 		if err != nil {
 			return nil, err
 		}
 		for _, raw := range leaves {
 			leaf, err := risk.DecodeLeaf(raw)
 			if err != nil {
-				return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, first, err)
+				return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, firstIndex, err)
 			}
 			commands[risk.CommandID(leaf.Header)] = true
 		}
@@ -64,27 +64,27 @@ func (l *KnownLedger) CommandsFrom(ctx context.Context, from uint64) (map[risk.H
 	return commands, nil
 }
 
-// fetchLeaves returns the leaves of one tile.
-func (l *KnownLedger) fetchLeaves(ctx context.Context, first uint64, width int) ([][]byte, error) {
-	tile := ledger.Tile{Level: ledger.Entries, Index: first / ledger.TileWidth, Width: width}
+// fetchLeaves fetches and verifies the leaves of one tile.
+func (l *KnownLedger) fetchLeaves(ctx context.Context, firstIndex uint64, width int) ([][]byte, error) {
+	tile := ledger.Tile{Level: ledger.Entries, Index: firstIndex / ledger.TileWidth, Width: width}
 	data, err := l.fetch(ctx, tile.Path(), width*(2+ledger.MaxEntry))
 	if err != nil {
 		return nil, err
 	}
 	leaves, err := ledger.DecodeEntries(data, width)
 	if err != nil {
-		return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, first, err)
+		return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, firstIndex, err)
 	}
 	indexes, want := make([]uint64, width), make([]ledger.Hash, width)
 	for i := range indexes {
-		indexes[i] = ledger.StoredIndex(0, first+uint64(i))
+		indexes[i] = ledger.StoredIndex(0, firstIndex+uint64(i))
 	}
 	if err := l.hashes(ctx)(indexes, want); err != nil {
 		return nil, err
 	}
 	for i, leaf := range leaves {
 		if ledger.LeafHash(leaf) != want[i] {
-			return nil, fmt.Errorf("%s: leaf %d does not match its tree", l.Node.Name, first+uint64(i))
+			return nil, fmt.Errorf("%s: leaf %d does not match its tree", l.Node.Name, firstIndex+uint64(i))
 		}
 	}
 	return leaves, nil
