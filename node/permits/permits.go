@@ -1,5 +1,5 @@
-// Package permits answers calls about permits. A permit says whether an acquirer is allowed to use a
-// product, such as App payment, for its merchants.
+// Package permits serves queries about permits. A permit allows an acquirer to offer a product,
+// such as App payment, to its merchants.
 package permits
 
 import (
@@ -28,14 +28,14 @@ type State interface {
 	InstitutionCodes() (*risk.InstitutionCodes, error)
 }
 
-// Checks looks up listings. [serving.Service] implements it.
+// Checks looks up blacklist listings. [serving.Service] implements it.
 type Checks interface {
-	// Bears returns the strictest advice that follows from the listings of the request's subjects, and the
-	// size of the ledger from which it follows.
+	// Bears returns the strictest advice that the listings of the request's subjects imply, and the
+	// ledger size at which they were read.
 	Bears(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
 
-// Service answers calls about permits.
+// Service implements the Permits API.
 type Service struct {
 	apiv1.UnimplementedPermitsServer
 	*env.Env
@@ -45,7 +45,7 @@ type Service struct {
 	checks    Checks
 }
 
-// New makes a service of the permits in the state.
+// New returns a Service.
 func New(e *env.Env, state State, checker *check.Checker, acquirers *serving.Permits, checks Checks) *Service {
 	return &Service{Env: e, state: state, checker: checker, acquirers: acquirers, checks: checks}
 }
@@ -73,48 +73,49 @@ func (s *Service) ListPermits(_ context.Context, req *apiv1.ListPermitsRequest) 
 	if registered, _ := s.acquirers.Acquirer(code); registered != "" {
 		code = registered
 	}
-	out, now := &apiv1.ListPermitsResponse{}, s.currentTime()
-	for _, item := range products.All() {
-		out.Products = append(out.Products, &apiv1.Product{Id: item.ID, Name: item.Name, NameZh: item.Chinese})
+	resp, now := &apiv1.ListPermitsResponse{}, s.currentTime()
+	for _, entry := range products.All() {
+		resp.Products = append(resp.Products, &apiv1.Product{Id: entry.ID, Name: entry.Name, NameZh: entry.Chinese})
 	}
-	for _, item := range permits {
-		if (req.Product == "" || item.Product == req.Product) && (code == "" || item.Acquirer == code) {
-			out.Permits = append(out.Permits, permitMessage(item, institutionCodes, now))
+	for _, entry := range permits {
+		if (req.Product == "" || entry.Product == req.Product) && (code == "" || entry.Acquirer == code) {
+			resp.Permits = append(resp.Permits, permitMessage(entry, institutionCodes, now))
 		}
 	}
-	return out, nil
+	return resp, nil
 }
 
 func unknownProductError(products *risk.Products, id string) error {
 	var ids []string
-	for _, item := range products.All() {
-		ids = append(ids, item.ID)
+	for _, entry := range products.All() {
+		ids = append(ids, entry.ID)
 	}
 	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有产品 %q；现有产品：%s", "product: there is no %q; use one of %s", id, strings.Join(ids, ", ")))
 }
 
-func permitMessage(p *risk.Permit, institutionCodes *risk.InstitutionCodes, now int64) *apiv1.Permit {
-	m := &apiv1.Permit{Product: p.Product, Acquirer: p.Acquirer, State: p.StateAt(now).String(), SinceMs: p.Since, UntilMs: p.Until}
-	if p.Reason != 0 {
-		m.Reason = p.Reason.String()
-		m.WayOut, m.WayOutZh = p.Reason.WayOut()
+func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes, now int64) *apiv1.Permit {
+	msg := &apiv1.Permit{Product: permit.Product, Acquirer: permit.Acquirer, State: permit.StateAt(now).String(), SinceMs: permit.Since, UntilMs: permit.Until}
+	if permit.Reason != 0 {
+		msg.Reason = permit.Reason.String()
+		msg.WayOut, msg.WayOutZh = permit.Reason.WayOut()
 	}
-	if i := institutionCodes.Find(1<<risk.KindMerchant, p.Acquirer); i >= 0 {
+	if i := institutionCodes.Find(1<<risk.KindMerchant, permit.Acquirer); i >= 0 {
 		for _, name := range institutionCodes.List[i].Names[1:] {
-			m.Names = append(m.Names, name.Name)
+			msg.Names = append(msg.Names, name.Name)
 		}
 	}
-	return m
+	return msg
 }
 
-// CheckPermit returns whether a merchant's acquirer is allowed to use a product. It refuses a merchant
-// whose listings advise to hold its money or to deny its payments.
+// CheckPermit reports whether a merchant may use a product. The merchant's acquirer needs a permit,
+// and the merchant's listings must not advise hold_funds or deny.
 func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest) (*apiv1.CheckPermitResponse, error) {
 	subject := req.Subject
 	if subject == nil || subject.Kind != risk.KindMerchant.String() || subject.Unread != "" {
 		return nil, status.Error(codes.InvalidArgument, "subject: must be one merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
 	}
-	// This comes first, so that min_size also applies to the permit.
+	// Look up the listings first. That waits for req.MinSize, so the permit is then read from fresh
+	// state too.
 	advice, size, err := s.checks.Bears(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
 	if err != nil {
 		return nil, err
@@ -132,71 +133,71 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 			return nil, status.Errorf(codes.InvalidArgument, "subject.value: %v", err)
 		}
 	}
-	out := &apiv1.CheckPermitResponse{Advice: advice.String(), Size: size}
-	a := answer{out, products.Find(req.Product)}
-	if err := s.fillAnswer(&a, acquirer); err != nil {
+	resp := &apiv1.CheckPermitResponse{Advice: advice.String(), Size: size}
+	b := responseBuilder{resp, products.Find(req.Product)}
+	if err := s.fillResponse(&b, acquirer); err != nil {
 		return nil, env.InternalError(err)
 	}
-	if out.Allowed && advice >= risk.HoldFunds {
-		a.refuse("listed", "the merchant's listings advise "+advice.String(), "该商户的名单记录建议"+adviceZH[advice],
+	if resp.Allowed && advice >= risk.HoldFunds {
+		b.refuse("listed", "the merchant's listings advise "+advice.String(), "该商户的名单记录建议"+adviceZH[advice],
 			"if the listings are wrong, file a complaint: risknet complaint open", "如对名单记录有异议，请提出申诉（risknet complaint open）")
 	}
-	return out, nil
+	return resp, nil
 }
 
 var adviceZH = map[risk.Advice]string{risk.HoldFunds: "冻结资金", risk.Deny: "拒绝交易"}
 
-// fillAnswer writes into the response whether the acquirer is allowed to use the product.
-func (s *Service) fillAnswer(a *answer, acquirer string) error {
+// fillResponse looks up the acquirer's permit and fills in the response.
+func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
 	code, retired := s.acquirers.Acquirer(acquirer)
-	switch a.out.Acquirer = code; {
+	switch b.resp.Acquirer = code; {
 	case acquirer == "":
-		a.refuse("no_acquirer", "the merchant names no acquirer", "商户标识中没有收单机构代码",
+		b.refuse("no_acquirer", "the merchant names no acquirer", "商户标识中没有收单机构代码",
 			"give the code of its acquirer beside the tokens of the merchant, in the field acquirer", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
 		return nil
 	case code == "":
-		a.refuse("unknown_acquirer", fmt.Sprintf("no acquirer has the code %q", acquirer), fmt.Sprintf("机构代码表中没有收单机构代码“%s”", acquirer),
+		b.refuse("unknown_acquirer", fmt.Sprintf("no acquirer has the code %q", acquirer), fmt.Sprintf("机构代码表中没有收单机构代码“%s”", acquirer),
 			"correct the code, or ask the hub to add it; see risknet institution code list", "请核对代码，或请清算机构登记")
 		return nil
 	case retired:
-		a.refuse("retired_acquirer", "the code "+code+" was retired", "收单机构代码 "+code+" 已停用", "use the code that took its place", "请使用新的代码")
+		b.refuse("retired_acquirer", "the code "+code+" was retired", "收单机构代码 "+code+" 已停用", "use the code that took its place", "请使用新的代码")
 		return nil
 	}
-	permit, err := s.state.Permit(a.product.ID, code)
+	permit, err := s.state.Permit(b.product.ID, code)
 	if err != nil {
 		return err
 	}
-	a.fillDecision(permit, s.currentTime())
+	b.fillDecision(permit, s.currentTime())
 	return nil
 }
 
-// answer fills the response about one product.
-type answer struct {
-	out     *apiv1.CheckPermitResponse
+// responseBuilder fills in the response for one product.
+type responseBuilder struct {
+	resp    *apiv1.CheckPermitResponse
 	product *risk.Product
 }
 
-func (a *answer) refuse(reason, text, textZH, nextStep, nextStepZH string) {
-	a.out.Allowed, a.out.Reason, a.out.Text, a.out.TextZh, a.out.WayOut, a.out.WayOutZh = false, reason, text, textZH, nextStep, nextStepZH
+func (b *responseBuilder) refuse(reason, text, textZH, nextStep, nextStepZH string) {
+	b.resp.Allowed, b.resp.Reason, b.resp.Text, b.resp.TextZh, b.resp.WayOut, b.resp.WayOutZh = false, reason, text, textZH, nextStep, nextStepZH
 }
 
-func (a *answer) fillDecision(p *risk.Permit, now int64) {
-	state := p.StateAt(now)
-	nextStep, nextStepZH := p.Reason.WayOut()
+func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
+	state := permit.StateAt(now)
+	nextStep, nextStepZH := permit.Reason.WayOut()
 	askHub, askHubZH := "the acquirer asks the hub: risknet permit ask", "由收单机构向清算机构申请（risknet permit ask）"
-	switch a.out.UntilMs = p.Until; state {
+	switch b.resp.UntilMs = permit.Until; state {
 	case risk.PermitGranted:
-		a.out.Allowed, a.out.Reason = true, state.String()
-		a.out.Text = fmt.Sprintf("%s is open to acquirer %s until %s", a.product.Name, p.Acquirer, apiv1.Moment(p.Until))
-		a.out.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", a.product.Chinese, p.Acquirer, apiv1.Moment(p.Until))
+		b.resp.Allowed, b.resp.Reason = true, state.String()
+		b.resp.Text = fmt.Sprintf("%s is open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.Moment(permit.Until))
+		b.resp.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", b.product.Chinese, permit.Acquirer, apiv1.Moment(permit.Until))
 	case risk.PermitRefused:
-		a.refuse(state.String(), a.product.Name+" was refused to acquirer "+p.Acquirer, a.product.Chinese+"未向收单机构 "+p.Acquirer+" 开放", nextStep, nextStepZH)
+		b.refuse(state.String(), b.product.Name+" was refused to acquirer "+permit.Acquirer, b.product.Chinese+"未向收单机构 "+permit.Acquirer+" 开放", nextStep, nextStepZH)
 	case risk.PermitRevoked:
-		a.refuse(state.String(), a.product.Name+" was revoked for acquirer "+p.Acquirer, "收单机构 "+p.Acquirer+" 的"+a.product.Chinese+"已收回", nextStep, nextStepZH)
+		b.refuse(state.String(), b.product.Name+" was revoked for acquirer "+permit.Acquirer, "收单机构 "+permit.Acquirer+" 的"+b.product.Chinese+"已收回", nextStep, nextStepZH)
 	case risk.PermitExpired:
-		a.refuse(state.String(), fmt.Sprintf("%s was open to acquirer %s until %s", a.product.Name, p.Acquirer, apiv1.Moment(p.Until)),
-			fmt.Sprintf("收单机构 %s 的%s已于 %s 到期", p.Acquirer, a.product.Chinese, apiv1.Moment(p.Until)), askHub, askHubZH)
+		b.refuse(state.String(), fmt.Sprintf("%s was open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.Moment(permit.Until)),
+			fmt.Sprintf("收单机构 %s 的%s已于 %s 到期", permit.Acquirer, b.product.Chinese, apiv1.Moment(permit.Until)), askHub, askHubZH)
 	default:
-		a.refuse(state.String(), a.product.Name+" is not open to acquirer "+p.Acquirer, a.product.Chinese+"尚未向收单机构 "+p.Acquirer+" 开放", askHub, askHubZH)
+		b.refuse(state.String(), b.product.Name+" is not open to acquirer "+permit.Acquirer, b.product.Chinese+"尚未向收单机构 "+permit.Acquirer+" 开放", askHub, askHubZH)
 	}
 }
