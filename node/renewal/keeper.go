@@ -1,7 +1,7 @@
-// Package renewal makes a node use its renewed certificates:
+// Package renewal reloads a node's TLS certificates when they are renewed.
 //
-//   - keeper.go: reads replaced files, and warns before the certificate expires
-//   - peerchecks.go: finds the nodes that refuse new certificates
+//   - keeper.go: reloads changed files, and warns before the certificate expires
+//   - peerchecks.go: detects peers that reject the new certificates
 package renewal
 
 import (
@@ -16,17 +16,18 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// reloadInterval is how often a node looks whether its certificate files have changed. It does not watch their
-// directories, because a mounted volume or a changed link can replace the files without an event.
+// reloadInterval is how often the certificate files are polled. File system events are not used,
+// because a remounted volume or a swapped symlink can replace the files without any event.
 const reloadInterval = 2 * time.Second
 
-// If the certificate expires within expiryNotice, the node logs an alarm once in alarmInterval.
+// Within expiryWarningPeriod of the certificate's expiry, the node logs an alarm every
+// alarmInterval.
 const (
-	expiryNotice  = 30 * 24 * time.Hour
-	alarmInterval = 24 * time.Hour
+	expiryWarningPeriod = 30 * 24 * time.Hour
+	alarmInterval       = 24 * time.Hour
 )
 
-// Keeper keeps the certificate of one node.
+// Keeper monitors and reloads a node's certificate.
 type Keeper struct {
 	*env.Env
 	creds *identity.Credentials
@@ -34,39 +35,39 @@ type Keeper struct {
 	dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// New makes the keeper of a node with these credentials.
+// New returns a Keeper for creds.
 func New(e *env.Env, creds *identity.Credentials, dial func(ctx context.Context, address string) (net.Conn, error)) *Keeper {
 	return &Keeper{Env: e, creds: creds, dial: dial}
 }
 
-// Run reads replaced files, and warns before the certificate expires, until the context ends.
+// Run reloads changed certificate files and warns about expiry until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
 	checks := newPeerChecks(k)
 	var group errgroup.Group
 	group.Go(func() error { return checks.run(ctx) })
-	certificateFiles, expiry := &reloader{}, &reminder{}
-	if problem := k.creds.CheckIssuer(); problem != nil {
-		k.Log.Error("alarm", "error", problem)
+	certReloader, expiryReminder := &reloader{}, &reminder{}
+	if alarm := k.creds.CheckIssuer(); alarm != nil {
+		k.Log.Error("alarm", "error", alarm)
 	}
 	for {
-		if certificateFiles.reload(k) {
+		if certReloader.reload(k) {
 			checks.restart()
 		}
-		expiry.remind(k)
+		expiryReminder.remind(k)
 		if !env.Pause(ctx, reloadInterval) {
 			return group.Wait()
 		}
 	}
 }
 
-// reloader remembers the last error. An error is an alarm only if it occurs twice in a row, because the first attempt
-// may come while only some of the files are replaced.
+// reloader reloads the certificate files. It raises an alarm only if the same error occurs twice in
+// a row, because one attempt may see a half-finished replacement.
 type reloader struct {
 	lastError  string
 	isReported bool
 }
 
-// reload reports whether there are new certificates.
+// reload reports whether new certificates were loaded.
 func (r *reloader) reload(k *Keeper) (changed bool) {
 	changed, err := k.creds.Reload()
 	switch {
@@ -76,38 +77,38 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 		*r = reloader{}
 	case err == nil:
 		k.creds.ReloadError.Store(nil)
-		if problem := k.creds.CheckIssuer(); problem != nil {
-			k.creds.ReloadError.Store(&problem)
+		if alarm := k.creds.CheckIssuer(); alarm != nil {
+			k.creds.ReloadError.Store(&alarm)
 		}
 		*r = reloader{}
 	case err.Error() != r.lastError:
 		*r = reloader{lastError: err.Error()}
 	case !r.isReported:
 		r.isReported = true
-		problem := fmt.Errorf("the certificate files were changed and cannot be used, the old certificate stays in use until this node restarts: %w", err)
-		k.creds.ReloadError.Store(&problem)
-		k.Log.Error("alarm", "error", problem)
+		alarm := fmt.Errorf("the certificate files were changed and cannot be used, the old certificate stays in use until this node restarts: %w", err)
+		k.creds.ReloadError.Store(&alarm)
+		k.Log.Error("alarm", "error", alarm)
 	}
 	return changed
 }
 
-// reminder raises the alarm about a certificate that expires soon.
+// reminder rate limits the alarm about an expiring certificate.
 type reminder struct{ lastAlarm time.Time }
 
 func (r *reminder) remind(k *Keeper) {
-	problem := ExpiryWarning(k.creds, k.Now())
-	if problem == nil || k.Now().Sub(r.lastAlarm) < alarmInterval {
+	alarm := ExpiryWarning(k.creds, k.Now())
+	if alarm == nil || k.Now().Sub(r.lastAlarm) < alarmInterval {
 		return
 	}
 	r.lastAlarm = k.Now()
-	k.Log.Error("alarm", "error", problem)
+	k.Log.Error("alarm", "error", alarm)
 }
 
-// ExpiryWarning returns an error if the certificate expires within expiryNotice.
+// ExpiryWarning returns an error if the certificate expires within expiryWarningPeriod.
 func ExpiryWarning(creds *identity.Credentials, now time.Time) error {
-	end := creds.Expires()
-	if end.Sub(now) > expiryNotice {
+	expiresAt := creds.Expires()
+	if expiresAt.Sub(now) > expiryWarningPeriod {
 		return nil
 	}
-	return fmt.Errorf("this node's certificate ends at %s; get a new one and replace it", end.UTC().Format(time.RFC3339))
+	return fmt.Errorf("this node's certificate ends at %s; get a new one and replace it", expiresAt.UTC().Format(time.RFC3339))
 }

@@ -17,34 +17,32 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Open connections outlive a change of certificates. If a node was left out when the CA was
-// renewed, nobody would notice until a node restarts, and the two nodes refuse each other. So a
-// node that has read new certificate files opens a new connection to each other node.
+// Open connections survive a certificate change. If one node was missed during a CA rotation,
+// nobody would notice until a restart forced a new handshake. So after loading new certificates, a
+// node tests a fresh connection to every other node.
 
 const (
-	checkInterval  = 5 * time.Second // between two rounds
-	connectTimeout = 3 * time.Second
-	maxConnects    = 5
+	checkInterval      = 5 * time.Second // between rounds
+	connectTimeout     = 3 * time.Second
+	maxConcurrentDials = 5
 )
 
-// peerChecks opens a new connection to each other node, to find out whether the two nodes accept
-// each other's certificates.
+// peerChecks tests whether this node and its peers accept each other's certificates.
 type peerChecks struct {
 	*Keeper
 
-	restarted chan struct{}           // signals that the files were read again
-	accepted  map[nodeAddress]bool    // answered since the files were read; nil before that
-	refused   map[nodeAddress]refusal // found by the last round
+	restarted chan struct{}           // signaled when certificates are reloaded
+	accepted  map[nodeAddress]bool    // verified since the last reload; nil before the first
+	refused   map[nodeAddress]refusal // result of the last round
 }
 
 // refusal is a handshake that failed because of a certificate.
 type refusal struct {
-	isOwnCertificate bool // the other node refuses this node's certificate
-	err              string
-	isConfirmed      bool // an earlier round found the refusal too, so it is not temporary
+	isLocalCertificate bool // the peer rejected our certificate
+	err                string
+	isConfirmed        bool // seen in two rounds, so not transient
 }
 
-// nodeAddress identifies a node and its address.
 type nodeAddress struct{ institution, name, api string }
 
 func newPeerChecks(k *Keeper) *peerChecks {
@@ -52,129 +50,129 @@ func newPeerChecks(k *Keeper) *peerChecks {
 }
 
 // restart makes run check all nodes again.
-func (checks *peerChecks) restart() {
+func (pc *peerChecks) restart() {
 	select {
-	case checks.restarted <- struct{}{}:
+	case pc.restarted <- struct{}{}:
 	default:
 	}
 }
 
-// run checks each node until it has answered. A node that is down is checked again in each round.
-func (checks *peerChecks) run(ctx context.Context) error {
+// run retries each peer in every round until a handshake succeeds.
+func (pc *peerChecks) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-checks.restarted:
-			checks.accepted = map[nodeAddress]bool{}
+		case <-pc.restarted:
+			pc.accepted = map[nodeAddress]bool{}
 		case <-time.After(checkInterval):
 		}
-		if checks.accepted != nil {
-			checks.checkAll(ctx)
+		if pc.accepted != nil {
+			pc.checkAll(ctx)
 		}
 	}
 }
 
-// checkAll checks the nodes that have not answered yet.
-func (checks *peerChecks) checkAll(ctx context.Context) {
-	nodes, err := checks.Nodes()
+// checkAll tests all peers that are not verified yet.
+func (pc *peerChecks) checkAll(ctx context.Context) {
+	nodes, err := pc.Nodes()
 	if err != nil {
-		return // the next round asks again
+		return // retried in the next round
 	}
 	var mu sync.Mutex
 	var group errgroup.Group
-	group.SetLimit(maxConnects)
+	group.SetLimit(maxConcurrentDials)
 	refused := map[nodeAddress]refusal{}
 	for _, record := range nodes {
 		address := nodeAddress{record.Institution, record.Name, record.API}
-		if record.Node == checks.ID || checks.accepted[address] {
+		if record.Node == pc.ID || pc.accepted[address] {
 			continue
 		}
 		group.Go(func() error {
-			found, isReachable := checks.connect(ctx, address)
+			rejection, isAccepted := pc.connect(ctx, address)
 			mu.Lock()
 			defer mu.Unlock()
-			earlier, wasRefused := checks.refused[address]
+			previous, wasRefused := pc.refused[address]
 			switch {
-			case isReachable:
-				checks.accepted[address] = true
-			case found != nil:
-				found.isConfirmed = wasRefused
-				refused[address] = *found
-			case wasRefused: // it is down now, and may still refuse when it is back
-				refused[address] = earlier
+			case isAccepted:
+				pc.accepted[address] = true
+			case rejection != nil:
+				rejection.isConfirmed = wasRefused
+				refused[address] = *rejection
+			case wasRefused: // down now; assume that it still refuses
+				refused[address] = previous
 			}
 			return nil
 		})
 	}
 	_ = group.Wait()
 	if ctx.Err() == nil {
-		checks.updateAlarm(refused)
+		pc.updateAlarm(refused)
 	}
 }
 
-// updateAlarm raises the alarm for refusals that two rounds have found, and ends the alarm when
-// there are no refusals.
-func (checks *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
-	var list []string
+// updateAlarm raises an alarm for the confirmed refusals, or clears the alarm if there are none.
+func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
+	var messages []string
 	addresses := slices.SortedFunc(maps.Keys(refused), func(a, b nodeAddress) int { return strings.Compare(a.name, b.name) })
 	for _, address := range addresses {
 		if r := refused[address]; r.isConfirmed {
-			list = append(list, r.describe(address))
+			messages = append(messages, r.describe(address))
 		}
 	}
-	checks.refused = refused
-	earlier := checks.creds.RefusalError.Load()
-	if len(list) == 0 {
-		if earlier != nil {
-			checks.creds.RefusalError.Store(nil)
-			checks.Log.Info("the other nodes and this one accept each other's certificates again")
+	pc.refused = refused
+	previous := pc.creds.RefusalError.Load()
+	if len(messages) == 0 {
+		if previous != nil {
+			pc.creds.RefusalError.Store(nil)
+			pc.Log.Info("the other nodes and this one accept each other's certificates again")
 		}
 		return
 	}
-	alarm := errors.New(strings.Join(list, "; "))
-	if earlier == nil || (*earlier).Error() != alarm.Error() {
-		checks.creds.RefusalError.Store(&alarm)
-		checks.Log.Error("alarm", "error", alarm)
+	alarm := errors.New(strings.Join(messages, "; "))
+	if previous == nil || (*previous).Error() != alarm.Error() {
+		pc.creds.RefusalError.Store(&alarm)
+		pc.Log.Error("alarm", "error", alarm)
 	}
 }
 
-// describe describes a refusal and its remedy.
+// describe returns an operator-facing message with the remedy.
 func (r *refusal) describe(address nodeAddress) string {
 	const consequence = "open connections go on until one of the two restarts"
-	if r.isOwnCertificate {
+	if r.isLocalCertificate {
 		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (%s): add the CA of this certificate to tls.ca there, or get another certificate for this node", address.name, address.institution, consequence, r.err)
 	}
 	return fmt.Sprintf("this node refuses the certificate of %s (%s), and %s (%s): get a new certificate for that node, and replace the old one there", address.name, address.institution, consequence, r.err)
 }
 
-// connect opens a connection to a node. If there is no refusal, isReachable is false if the node is down.
-func (checks *peerChecks) connect(ctx context.Context, to nodeAddress) (refused *refusal, isReachable bool) {
+// connect tests a TLS connection to a peer. It returns (nil, false) if the connection failed for a
+// reason other than a certificate.
+func (pc *peerChecks) connect(ctx context.Context, peer nodeAddress) (rejection *refusal, isAccepted bool) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	plainConn, err := checks.dial(ctx, to.api)
+	plainConn, err := pc.dial(ctx, peer.api)
 	if err != nil {
 		return nil, false
 	}
-	conn := checks.creds.TrackConnection(plainConn)
+	conn := pc.creds.TrackConnection(plainConn)
 	defer conn.Close()
 	if err := conn.SetDeadline(time.Now().Add(connectTimeout)); err != nil {
 		return nil, false
 	}
-	config := checks.creds.ClientTLS(conn, identity.Identity{Network: checks.creds.Identity.Network, Institution: to.institution, Role: identity.RoleNode, Name: to.name})
-	config.ServerName, _, _ = net.SplitHostPort(to.api)
+	config := pc.creds.ClientTLS(conn, identity.Identity{Network: pc.creds.Identity.Network, Institution: peer.institution, Role: identity.RoleNode, Name: peer.name})
+	config.ServerName, _, _ = net.SplitHostPort(peer.api)
 	config.NextProtos = []string{"h2"}
 	tlsConn := tls.Client(conn, config)
 	if err = tlsConn.HandshakeContext(ctx); err == nil {
-		// The other node verifies our certificate only after the handshake has ended here. If it accepts the
-		// certificate, it sends the first bytes.
+		// In TLS 1.3, the server verifies our certificate only after our side of the handshake is
+		// complete. Read one byte to learn whether it was accepted.
 		_, err = tlsConn.Read(make([]byte, 1))
 	}
-	return findRefusal(err), err == nil
+	return classifyTLSError(err), err == nil
 }
 
-// findRefusal returns the refusal that has caused a connection's error, or nil if the cause was no certificate.
-func findRefusal(err error) *refusal {
+// classifyTLSError returns a refusal if err was caused by a certificate, and nil otherwise.
+func classifyTLSError(err error) *refusal {
 	if err == nil {
 		return nil
 	}
@@ -183,7 +181,7 @@ func findRefusal(err error) *refusal {
 	switch text := err.Error(); {
 	case errors.As(err, &remote) && remote.Op == "remote error":
 		if strings.Contains(text, "certificate") {
-			return &refusal{isOwnCertificate: true, err: text}
+			return &refusal{isLocalCertificate: true, err: text}
 		}
 	case errors.As(err, &verification), strings.HasPrefix(text, "certificate: "):
 		return &refusal{err: text}

@@ -23,19 +23,19 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
-// newCredentials returns the credentials of a node with a certificate of one CA. trust changes the
-// CAs that the node trusts.
+// newCredentials returns node credentials issued by issuer, and a function that replaces the
+// trusted CAs.
 func newCredentials(t *testing.T, name string, issuer *identity.Authority, trusted ...*identity.Authority) (creds *identity.Credentials, trust func(...*identity.Authority)) {
 	t.Helper()
 	cert, key, err := issuer.Issue(identity.Identity{Network: "net", Institution: "of-" + name, Role: identity.RoleNode, Name: name}, []string{"127.0.0.1"}, time.Now())
 	dir := t.TempDir()
 	trust = func(trusted ...*identity.Authority) {
 		t.Helper()
-		var text []byte
+		var pem []byte
 		for _, ca := range trusted {
-			text = append(text, ca.CertificatePEM()...)
+			pem = append(pem, ca.CertificatePEM()...)
 		}
-		err := os.WriteFile(filepath.Join(dir, "ca.pem"), text, 0o600)
+		err := os.WriteFile(filepath.Join(dir, "ca.pem"), pem, 0o600)
 		if err == nil && creds != nil {
 			_, err = creds.Reload()
 		}
@@ -54,7 +54,7 @@ func newCredentials(t *testing.T, name string, issuer *identity.Authority, trust
 	return creds, trust
 }
 
-// startServer makes a node accept connections, and returns its record.
+// startServer starts a TLS server with creds and returns its node record.
 func startServer(t *testing.T, creds *identity.Credentials) *risk.PutNode {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -81,49 +81,49 @@ func TestRefusedCertificatesAreReported(t *testing.T) {
 	}
 	bothCAs := []*identity.Authority{oldCA, newCA}
 	for name, c := range map[string]struct {
-		trusted, otherTrusted []*identity.Authority // CAs that the node trusts, and CAs that the other node trusts
-		want                  string
-		repair                func(trustOwn, trustOther func(...*identity.Authority))
+		trusted, peerTrusted []*identity.Authority
+		want                 string
+		repair               func(trustLocal, trustPeer func(...*identity.Authority))
 	}{
 		"the other node does not trust the new CA": {bothCAs, bothCAs[:1], "n2 (of-n2) refuses this node's certificate, and open connections go on until one of the two restarts",
-			func(_, trustOther func(...*identity.Authority)) { trustOther(bothCAs...) }},
+			func(_, trustPeer func(...*identity.Authority)) { trustPeer(bothCAs...) }},
 		"the other node has a certificate of the old CA": {bothCAs[1:], bothCAs, "this node refuses the certificate of n2 (of-n2), and open connections go on until one of the two restarts",
-			func(trustOwn, _ func(...*identity.Authority)) { trustOwn(bothCAs...) }},
+			func(trustLocal, _ func(...*identity.Authority)) { trustLocal(bothCAs...) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			k, log := newLoggedKeeper()
-			creds, trustOwn := newCredentials(t, "n1", newCA, c.trusted...)
+			creds, trustLocal := newCredentials(t, "n1", newCA, c.trusted...)
 			k.creds = creds
-			otherCreds, trustOther := newCredentials(t, "n2", oldCA, c.otherTrusted...)
+			peerCreds, trustPeer := newCredentials(t, "n2", oldCA, c.peerTrusted...)
 			goodCreds, _ := newCredentials(t, "n3", newCA, bothCAs...)
-			others := []*risk.PutNode{startServer(t, otherCreds), startServer(t, goodCreds), {Node: risk.ID{4}, Institution: "of-n4", Name: "n4", API: "127.0.0.1:1"}}
-			k.Nodes = func() ([]*risk.PutNode, error) { return others, nil }
+			peers := []*risk.PutNode{startServer(t, peerCreds), startServer(t, goodCreds), {Node: risk.ID{4}, Institution: "of-n4", Name: "n4", API: "127.0.0.1:1"}}
+			k.Nodes = func() ([]*risk.PutNode, error) { return peers, nil }
 			checks := newPeerChecks(k)
 			checks.accepted = map[nodeAddress]bool{}
-			alarm := func() error {
-				if problem := creds.RefusalError.Load(); problem != nil {
-					return *problem
+			currentAlarm := func() error {
+				if alarm := creds.RefusalError.Load(); alarm != nil {
+					return *alarm
 				}
 				return nil
 			}
 
 			checks.checkAll(t.Context())
-			if problem := alarm(); problem != nil {
-				t.Errorf("the first round raises the alarm already, although the other node may get new files next: %v", problem)
+			if alarm := currentAlarm(); alarm != nil {
+				t.Errorf("got alarm %v after one round, want none yet", alarm)
 			}
 			for range 2 {
 				checks.checkAll(t.Context())
-				if problem := alarm(); problem == nil || !strings.HasPrefix(problem.Error(), c.want) || strings.Contains(problem.Error(), "n3") || strings.Contains(problem.Error(), "n4") {
-					t.Errorf("the alarm is %v, want %s", problem, c.want)
+				if alarm := currentAlarm(); alarm == nil || !strings.HasPrefix(alarm.Error(), c.want) || strings.Contains(alarm.Error(), "n3") || strings.Contains(alarm.Error(), "n4") {
+					t.Errorf("got alarm %v, want %s", alarm, c.want)
 				}
 			}
 			if got := strings.Count(log.String(), "msg=alarm"); got != 1 {
-				t.Errorf("%d alarms:\n%s", got, log)
+				t.Errorf("got %d alarms, want 1:\n%s", got, log)
 			}
-			c.repair(trustOwn, trustOther)
+			c.repair(trustLocal, trustPeer)
 			checks.checkAll(t.Context())
-			if problem := alarm(); problem != nil || len(checks.accepted) != 2 {
-				t.Errorf("after the repair, the alarm is %v; %d nodes have answered", problem, len(checks.accepted))
+			if alarm := currentAlarm(); alarm != nil || len(checks.accepted) != 2 {
+				t.Errorf("after the repair: got alarm %v and %d verified peers, want none and 2", alarm, len(checks.accepted))
 			}
 		})
 	}
