@@ -1,6 +1,6 @@
-// Package statemachine connects package consensus with package store, because neither of them uses the
-// other. It applies the entries of Raft's log to the store, and sends snapshots of the state to other
-// nodes.
+// Package statemachine adapts package store to package consensus, so that neither imports the
+// other. It applies Raft log entries to the store, and sends and receives snapshots, which both
+// packages call images.
 package statemachine
 
 import (
@@ -9,31 +9,32 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Machine is the store in the form that consensus needs.
+// Machine wraps a store as a Raft state machine.
 type Machine struct {
 	store         *store.Store
-	synced        func() // called when the current state is on disk
-	verifyServers func(want consensus.Position, nodes []*risk.PutNode) error
-	// ValidateSnapshot returns an error if a snapshot must not replace the state. head has the size and the
-	// root of the snapshot's ledger. It is nil for a machine that receives no snapshots.
+	onSync        func() // called after the state is synced to disk
+	verifyServers func(position consensus.Position, nodes []*risk.PutNode) error
+	// ValidateSnapshot returns an error if a received snapshot must not be installed. head is the
+	// size and root of the snapshot's ledger. The field may be nil if the machine never receives
+	// snapshots.
 	ValidateSnapshot func(head risk.Head, nodes []*risk.PutNode) error
-	OnRefusal        func(err error) // called if a snapshot was not installed; may be nil
+	OnRefusal        func(err error) // called if installing a snapshot fails; may be nil
 }
 
-// New returns the machine of a store. onSync is called when the current state is on disk. verifyServers
-// verifies the Raft servers that come with a snapshot: it compares them with the node records in the
-// snapshot. It is nil for a machine that receives no snapshots.
+// New returns a Machine for s. onSync is called after the state is synced to disk. verifyServers
+// checks a snapshot's Raft configuration against the node records in the snapshot. It may be nil if
+// the machine never receives snapshots.
 func New(s *store.Store, onSync func(), verifyServers func(consensus.Position, []*risk.PutNode) error) *Machine {
-	return &Machine{store: s, synced: onSync, verifyServers: verifyServers}
+	return &Machine{store: s, onSync: onSync, verifyServers: verifyServers}
 }
 
 // Position returns the position of the last applied entry.
 func (m *Machine) Position() consensus.Position { return PositionOf(m.store.Position()) }
 
-// LastAt returns the newest time stamp of an entry.
+// LastAt returns the latest timestamp of any applied entry.
 func (m *Machine) LastAt() int64 { return m.store.LastAt() }
 
-// ApplyBatch applies entries in their order.
+// ApplyBatch applies entries in order.
 func (m *Machine) ApplyBatch(entries []consensus.Entry) ([]any, error) {
 	batch := Entries(entries)
 	results := make([]any, len(entries))
@@ -43,7 +44,7 @@ func (m *Machine) ApplyBatch(entries []consensus.Entry) ([]any, error) {
 	return results, m.store.Err()
 }
 
-// Entries converts entries of the log for the store.
+// Entries converts Raft log entries to store entries.
 func Entries(entries []consensus.Entry) []store.Entry {
 	batch := make([]store.Entry, len(entries))
 	for i, e := range entries {
@@ -60,34 +61,34 @@ func Entries(entries []consensus.Entry) []store.Entry {
 	return batch
 }
 
-// Sync writes the state to the disk.
+// Sync flushes the state to disk.
 func (m *Machine) Sync() error {
 	err := m.store.Sync()
 	if err == nil {
-		m.synced()
+		m.onSync()
 	}
 	return err
 }
 
-// PositionOf converts a position of the store for consensus.
+// PositionOf converts a store position to a consensus position.
 func PositionOf(p store.Position) consensus.Position {
 	return consensus.Position{Index: p.Index, Term: p.Term, Configuration: p.Configuration, ConfigurationIndex: p.ConfigurationIndex}
 }
 
-// OpenImage writes a snapshot of the state for another node. After each megabyte, it calls checkNeeded, and
-// gives up if checkNeeded returns an error, because the other node does not need the snapshot any more.
+// OpenImage creates a snapshot for another node. It calls checkNeeded after each megabyte, and
+// aborts if that returns an error.
 func (m *Machine) OpenImage(checkNeeded func() error) (consensus.Image, error) {
 	image, err := m.store.OpenImage(checkNeeded)
 	if err != nil {
 		return nil, err
 	}
-	return sentImage{image}, nil
+	return imageAdapter{image}, nil
 }
 
-// sentImage converts the position of a snapshot for consensus.
-type sentImage struct{ *store.Image }
+// imageAdapter adapts a store.Image to consensus.Image.
+type imageAdapter struct{ *store.Image }
 
-func (i sentImage) Position() consensus.Position { return PositionOf(i.Image.Position()) }
+func (i imageAdapter) Position() consensus.Position { return PositionOf(i.Image.Position()) }
 
 // StageImage prepares to receive a snapshot from another node.
 func (m *Machine) StageImage() (consensus.Staging, error) {
@@ -103,18 +104,18 @@ type staging struct {
 	machine *Machine
 }
 
-// Install also verifies the configuration that comes with a snapshot by the snapshot's node records, because the
-// state's digest does not cover the configuration.
-func (s staging) Install(want consensus.Position) error {
+// Install installs the snapshot. The state's digest does not cover the Raft configuration, so
+// Install verifies that separately against the snapshot's node records.
+func (s staging) Install(position consensus.Position) error {
 	validate := func(nodes []*risk.PutNode) error {
-		if err := s.machine.verifyServers(want, nodes); err != nil {
+		if err := s.machine.verifyServers(position, nodes); err != nil {
 			return err
 		}
 		return s.machine.ValidateSnapshot(s.Head(), nodes)
 	}
-	err := s.Staging.Install(store.Position{Index: want.Index, Term: want.Term, Configuration: want.Configuration, ConfigurationIndex: want.ConfigurationIndex}, validate)
+	err := s.Staging.Install(store.Position{Index: position.Index, Term: position.Term, Configuration: position.Configuration, ConfigurationIndex: position.ConfigurationIndex}, validate)
 	if err == nil {
-		s.machine.synced()
+		s.machine.onSync()
 	}
 	if err != nil && s.machine.OnRefusal != nil {
 		s.machine.OnRefusal(err)
