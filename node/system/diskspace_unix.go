@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// FreeBytes returns the free space on the disk of a directory, for a process without privileges.
+// FreeBytes returns the disk space available to unprivileged processes in dir.
 func FreeBytes(dir string) (uint64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

@@ -1,4 +1,4 @@
-// Package system asks the operating system how much memory and disk space a node can use.
+// Package system reports how much memory and disk space a node can use.
 package system
 
 import (
@@ -12,12 +12,11 @@ import (
 )
 
 // Memory returns how many bytes of memory this process may use, or 0 if this is not known.
-func Memory() uint64 { return memoryIn(os.DirFS("/")) }
+func Memory() uint64 { return readMemoryLimit(os.DirFS("/")) }
 
-// memoryIn returns the lowest of these limits: the machine's memory, and the limits of the process's control group and
-// of its parents. It knows only control groups of version 2. In a container, the container's own group is the
-// outermost.
-func memoryIn(root fs.FS) uint64 {
+// readMemoryLimit returns the minimum of the machine's memory and the limits of the process's
+// cgroup and its ancestors. Only cgroup v2 is supported.
+func readMemoryLimit(root fs.FS) uint64 {
 	limit := uint64(0)
 	if text, err := fs.ReadFile(root, "proc/meminfo"); err == nil {
 		var kilobytes uint64
@@ -29,7 +28,7 @@ func memoryIn(root fs.FS) uint64 {
 	for line := range bytes.Lines(groups) {
 		group, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "0::/")
 		for dir := path.Join("sys/fs/cgroup", group); ok; dir = path.Dir(dir) {
-			text, _ := fs.ReadFile(root, path.Join(dir, "memory.max")) // "max", or none: no limit
+			text, _ := fs.ReadFile(root, path.Join(dir, "memory.max")) // "max" or a missing file means no limit
 			if groupLimit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && (limit == 0 || groupLimit < limit) {
 				limit = groupLimit
 			}
@@ -40,18 +39,18 @@ func memoryIn(root fs.FS) uint64 {
 }
 
 const (
-	// keyMemory is how many bytes an identifier needs while the filter of listed identifiers is built: 12
-	// in the filter, and 10 until the filter is finished.
-	keyMemory = 22
-	// programMemory is how many bytes a node without listings needs.
-	programMemory = 64 << 20
+	// bytesPerKey is the peak memory per blacklisted identifier while the lookup filter is built:
+	// 12 bytes in the filter and 10 temporary bytes.
+	bytesPerKey = 22
+	// baseBytes is the memory used by a node with an empty blacklist.
+	baseBytes = 64 << 20
 )
 
-// NewMemoryCheck returns a function that refuses a state whose filter needs more than limit bytes, before the system
-// kills the process. A limit of zero means that the limit is unknown.
+// NewMemoryCheck returns a function that fails if a filter with the given number of keys would not
+// fit in limit bytes. A clear error is better than an OOM kill. A limit of zero disables the check.
 func NewMemoryCheck(limit uint64) func(keys int) error {
 	return func(keys int) error {
-		needed := programMemory + keyMemory*uint64(keys)
+		needed := baseBytes + bytesPerKey*uint64(keys)
 		if limit == 0 || needed <= limit {
 			return nil
 		}
@@ -59,13 +58,13 @@ func NewMemoryCheck(limit uint64) func(keys int) error {
 	}
 }
 
-// MemoryError stops a node. Without the filter, the node would be slow, and slower each day.
+// MemoryError reports that the filter does not fit in memory. It is fatal, because a node without
+// the filter would be too slow.
 type MemoryError struct {
 	keys          int
 	needed, limit uint64
 }
 
-// Error says which limits can be raised.
 func (e *MemoryError) Error() string {
 	return fmt.Sprintf("the state lists more than %d identifiers, which need more than %d MB of memory, but this node may use only %d MB; raise the limit (the machine's memory, the container's limit, or MemoryMax= of the service)",
 		e.keys, e.needed>>20, e.limit>>20)

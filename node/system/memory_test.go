@@ -13,7 +13,7 @@ func TestMemoryReturnsTheSmallestLimit(t *testing.T) {
 		root fstest.MapFS
 		want uint64
 	}{
-		"a machine without groups": {fstest.MapFS{"proc/meminfo": file("MemTotal:        2048 kB\nMemFree: 1 kB\n")}, 2 << 20},
+		"a machine without cgroups": {fstest.MapFS{"proc/meminfo": file("MemTotal:        2048 kB\nMemFree: 1 kB\n")}, 2 << 20},
 		"a service without a limit": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), limitFile: file("max\n"),
 			"proc/self/cgroup": file("0::/system.slice/risknet@n2.service\n")}, 2 << 20},
 		"a service with a limit": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), limitFile: file("1048576\n"),
@@ -23,8 +23,8 @@ func TestMemoryReturnsTheSmallestLimit(t *testing.T) {
 		"a container":                  {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), "sys/fs/cgroup/memory.max": file("4096\n"), "proc/self/cgroup": file("0::/\n")}, 4096},
 		"a system without these files": {fstest.MapFS{}, 0},
 	} {
-		if got := memoryIn(c.root); got != c.want {
-			t.Errorf("%s: %d bytes, want %d", name, got, c.want)
+		if got := readMemoryLimit(c.root); got != c.want {
+			t.Errorf("%s: got %d bytes, want %d", name, got, c.want)
 		}
 	}
 }
