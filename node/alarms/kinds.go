@@ -1,9 +1,9 @@
-// Package alarms recognises alarms by their text, and reports which kinds are raised now:
+// Package alarms classifies alarms by their text, and reports which kinds are currently raised.
 //
-//   - kinds.go: the kinds of alarm, each recognised by phrases in its text
-//   - log.go: a log handler that records when each kind of alarm was last logged
-//   - metric.go: the metric for monitoring
-//   - lastalarms.go: the last alarms of nodes that no longer answer
+//   - kinds.go: lists the kinds of alarm and the phrases that identify them
+//   - log.go: records when each kind of alarm was last logged
+//   - metric.go: exports the alarms to Prometheus
+//   - lastalarms.go: remembers the last alarms of unreachable nodes
 package alarms
 
 import (
@@ -11,14 +11,13 @@ import (
 	"strings"
 )
 
-// kind is a kind of alarm.
 type kind struct {
-	name string // label in metric risknet_alarm; empty if not shown there
-	// phrases are parts of the alarm's text, as in docs/operations.md. If a text has phrases of
-	// several kinds, it belongs to the first of them.
+	name string // label in the metric risknet_alarm; empty to omit it
+	// phrases are substrings that identify the alarm; see docs/operations.md. The first matching
+	// kind wins.
 	phrases []string
-	// isCondition is set for an alarm about a lasting condition, such as a full disk. The other alarms are
-	// about events: each of them counts as raised for eventAlarmDuration after it was logged.
+	// isCondition is set for a lasting condition, such as a full disk. Other alarms are events,
+	// which stay raised for eventAlarmDuration after they are logged.
 	isCondition bool
 }
 
@@ -30,26 +29,25 @@ const (
 // otherKind is the kind of logged alarms that match no other kind.
 const otherKind = "other"
 
-// kinds has all kinds of alarm. otherKind must be the last one, because recordLine uses the last index for
-// alarms of unknown kinds.
+// kinds lists all kinds of alarm. otherKind must be last, because recordLine relies on its index.
 var kinds = []kind{
 	{"last_words", []string{"does not answer, and said last"}, condition}, // the last alarm of a node that is down
-	{"", []string{"not ready: "}, event},                                  // risknet_ready
-	{"", []string{"damage: a listed "}, event},                            // risknet_damage_total
+	{"", []string{"not ready: "}, event},                                  // covered by the metric risknet_ready
+	{"", []string{"damage: a listed "}, event},                            // covered by the metric risknet_damage_total
 	{"ahead", []string{"this node holds more than the network"}, condition},
 	{"two_networks", []string{"two networks run under one name"}, condition},
 	{"leader_unconfirmed", []string{"too few of the voters that this node knows confirm it"}, condition},
 	{"data_in_doubt", []string{"the data directory cannot be trusted", "waiting until a majority of the other voters has as much data as this node had"}, event},
 	{"peer_ignored", []string{"an impossible answer of another node is ignored"}, event},
 	{"no_network", []string{"this node has no network yet"}, condition},
-	{"new_life", []string{"this node is rebuilt from the other nodes"}, event}, // its data was not usable any more
+	{"new_life", []string{"this node is rebuilt from the other nodes"}, event}, // its data was unusable
 	{"forked", []string{"another node has another root at this size"}, event},
 	{"diverged", []string{"it has diverged, signs nothing more"}, condition},
-	{"exceptions_old", []string{"the own exceptions may be old"}, condition}, // exception: the institution's own advice
+	{"exceptions_old", []string{"the own exceptions may be old"}, condition},
 	{"exceptions_ended", []string{"own exceptions have no effect any more"}, condition},
 	{"journal_lost", []string{"the journal begins anew, what it held is lost"}, event},
-	{"messages_damaged", []string{"holds and warnings were damaged on the disk"}, event}, // hold: money that is not paid out yet
-	{"rules_braked", []string{"has stopped too many good payments here"}, condition},     // some rules run as in the set before
+	{"messages_damaged", []string{"holds and warnings were damaged on the disk"}, event},
+	{"rules_braked", []string{"has stopped too many good payments here"}, condition},
 	{"payments_forgotten", []string{"the memory for payments is full"}, condition},
 	{"disk_full", []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},
 	{"data_gone", []string{"the data directory of this node is gone"}, condition},
@@ -58,11 +56,11 @@ var kinds = []kind{
 	{"moved", []string{"connects from the address "}, condition},
 	{"hub_keys", []string{"must sign together"}, condition},
 	{"institution_left", []string{"the institution of this node is"}, condition}, // this node must be removed
-	{"departure", []string{"has left. Still to do: "}, condition},                // work of the hub after an institution has left
+	{"departure", []string{"has left. Still to do: "}, condition},                // cleanup is pending after an institution left
 	{"clocks_apart", []string{"and there is no third clock to compare them with"}, condition},
 	{"disk_failing", []string{"the disk hangs", "the log cannot be written"}, event},
 	{"certificate_unusable", []string{"the certificate files were changed and cannot be used", "tls.certificate: was not issued by a CA in tls.ca"}, condition},
-	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition}, // by this node or by another one
+	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition}, // by this node or by a peer
 	{"certificate_ends", []string{"this node's certificate ends at"}, condition},
 	{"misplaced", []string{"this node does not listen at the address in its record"}, condition},
 	{"certificate_hosts", []string{"tls.certificate: does not name"}, condition},
@@ -74,8 +72,8 @@ var kinds = []kind{
 	{otherKind, nil, event},
 }
 
-// kindOf returns the index in kinds of the alarm with this text, or -1 if no kind matches.
-func kindOf(text string) int {
+// classify returns the index in kinds that matches text, or -1.
+func classify(text string) int {
 	return slices.IndexFunc(kinds, func(k kind) bool {
 		return slices.ContainsFunc(k.phrases, func(phrase string) bool { return strings.Contains(text, phrase) })
 	})

@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// newRecordingLog returns a log that records alarms. The log reads the time from now.
-func newRecordingLog(now *time.Time) (*slog.Logger, *loggedAlarms) {
+// newRecordingLog returns a logger that records alarms, using *now as its clock.
+func newRecordingLog(now *time.Time) (*slog.Logger, *alarmHistory) {
 	log := RecordAlarms(slog.New(slog.DiscardHandler), func() time.Time { return *now })
-	return log, alarmsLoggedBy(log)
+	return log, historyOf(log)
 }
 
-func recentKinds(log *loggedAlarms) (names []string) {
+func recentKinds(log *alarmHistory) (names []string) {
 	for i, kind := range kinds {
 		if log.isRecent(i) {
 			names = append(names, kind.name)
@@ -41,7 +41,7 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		}, []string{"disk_failing"}},
 		{"an alarm of an unknown kind", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("a new kind of trouble")) }, []string{otherKind}},
 		{"an alarm with its own metric", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("not ready: the view is 31s old")) }, []string{""}},
-		{"an error that is no alarm", func(l *slog.Logger) { l.Error("probes are no longer answered", "error", errors.New("closed")) }, nil},
+		{"an error that is not an alarm", func(l *slog.Logger) { l.Error("probes are no longer answered", "error", errors.New("closed")) }, nil},
 		{"an alarm's text in an info line", func(l *slog.Logger) { l.Info("alarm", "error", errors.New("the store is damaged")) }, nil},
 	} {
 		now := time.UnixMilli(1_750_000_000_000)
@@ -49,24 +49,25 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		c.log(log)
 		now = now.Add(59 * time.Minute)
 		if got := recentKinds(logged); !slices.Equal(got, c.want) {
-			t.Errorf("%s: after 59 minutes %q are raised, want %q", c.name, got, c.want)
+			t.Errorf("%s: after 59 minutes: got %q, want %q", c.name, got, c.want)
 		}
 		if now = now.Add(time.Minute); len(recentKinds(logged)) > 0 {
-			t.Errorf("%s: after an hour %q are raised", c.name, recentKinds(logged))
+			t.Errorf("%s: after an hour: got %q, want none", c.name, recentKinds(logged))
 		}
 	}
 }
 
-// A node that is opened again in the same process still knows the earlier alarms.
+// Reopening a node within the same process must not lose earlier alarms.
 func TestReopenedNodeKeepsTheLoggedAlarms(t *testing.T) {
 	now := time.UnixMilli(1_750_000_000_000)
 	log, logged := newRecordingLog(&now)
-	if reopened := RecordAlarms(log, time.Now); alarmsLoggedBy(reopened) != logged {
+	if reopened := RecordAlarms(log, time.Now); historyOf(reopened) != logged {
 		t.Error("the reopened node has lost its earlier alarms")
 	}
 }
 
-// Alarms are recognised by phrases in the log. This test fails if somebody changes such a phrase.
+// Alarms are recognized by phrases in log messages. This test fails if a message is reworded
+// without updating kinds.
 func TestEachPhraseOfAnAlarmIsInTheSource(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{"..", "../*", "../../store", "../../consensus", "../../internal/identity", "../../check"} {

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LastAlarms has the last alarms that the leader received from each node. If a node stops because of an alarm, it can
-// no longer report the alarm itself.
+// LastAlarms holds the alarms that each node last reported to the leader. If a node shuts down
+// because of an alarm, the leader can still report the reason.
 type LastAlarms struct {
 	mu    sync.Mutex
 	nodes map[risk.ID]lastStatus
@@ -18,11 +18,11 @@ type LastAlarms struct {
 
 type lastStatus struct {
 	name   string
-	alarms []string // in its last answer
-	isDown bool     // the node did not answer the last request
+	alarms []string // from the last response
+	isDown bool     // the last request failed
 }
 
-// RecordStatus records a node's answer to a status request. status is nil if the node did not answer.
+// RecordStatus records the result of a status request. status is nil if the node did not respond.
 func (l *LastAlarms) RecordStatus(record *risk.PutNode, status *apiv1.NodeStatusResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,8 +38,7 @@ func (l *LastAlarms) RecordStatus(record *risk.PutNode, status *apiv1.NodeStatus
 	l.nodes[record.Node] = node
 }
 
-// RemoveOthers forgets the alarms of nodes that are not among the given records, because these nodes have
-// been removed from the network.
+// RemoveOthers drops all nodes that are not in records.
 func (l *LastAlarms) RemoveOthers(records []*risk.PutNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -50,16 +49,16 @@ func (l *LastAlarms) RemoveOthers(records []*risk.PutNode) {
 	}
 }
 
-// Alarms returns the last alarms of all nodes that do not answer.
-func (l *LastAlarms) Alarms() (list []string) {
+// Alarms returns the last known alarms of the nodes that are down.
+func (l *LastAlarms) Alarms() (messages []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, node := range l.nodes {
 		for _, alarm := range node.alarms {
 			if node.isDown {
-				list = append(list, fmt.Sprintf("%s does not answer, and said last: %s", node.name, alarm))
+				messages = append(messages, fmt.Sprintf("%s does not answer, and said last: %s", node.name, alarm))
 			}
 		}
 	}
-	return list
+	return messages
 }

@@ -8,41 +8,41 @@ import (
 	"time"
 )
 
-// eventAlarmDuration is how long an alarm about an event counts as raised, so that monitoring and people notice
-// it.
+// eventAlarmDuration is how long a one-off alarm stays raised, so that monitoring can pick it up.
 const eventAlarmDuration = time.Hour
 
-// loggedAlarms has the time at which each kind of alarm was last logged, in Unix nanoseconds. It is kept when the
-// process opens its node again, because the last alarm often says why that was necessary.
-type loggedAlarms struct {
+// alarmHistory records when each kind of alarm was last logged. It survives reopening the node
+// within a process, because the last alarm often explains why that was necessary.
+type alarmHistory struct {
 	now      func() time.Time
-	loggedAt []atomic.Int64 // in the order of kinds
+	loggedAt []atomic.Int64 // Unix nanoseconds, indexed like kinds
 }
 
 // recordingHandler is a log handler that records the alarms logged through it.
 type recordingHandler struct {
 	slog.Handler
-	logged *loggedAlarms
+	history *alarmHistory
 }
 
 // RecordAlarms returns a logger that records alarms. If log already records alarms, it returns log itself.
 func RecordAlarms(log *slog.Logger, now func() time.Time) *slog.Logger {
-	if alarmsLoggedBy(log) != nil {
+	if historyOf(log) != nil {
 		return log
 	}
-	return slog.New(recordingHandler{log.Handler(), &loggedAlarms{now: now, loggedAt: make([]atomic.Int64, len(kinds))}})
+	return slog.New(recordingHandler{log.Handler(), &alarmHistory{now: now, loggedAt: make([]atomic.Int64, len(kinds))}})
 }
 
-// alarmsLoggedBy returns the recorded alarms of a logger, or nil if the logger does not record any.
-func alarmsLoggedBy(log *slog.Logger) *loggedAlarms {
+// historyOf returns a logger's alarmHistory, or nil if the logger does not record alarms.
+func historyOf(log *slog.Logger) *alarmHistory {
 	if log == nil {
 		return nil
 	}
 	h, _ := log.Handler().(recordingHandler)
-	return h.logged
+	return h.history
 }
 
-// Enabled accepts warnings at every level of the log, because some alarms are only warnings.
+// Enabled always accepts warnings, whatever the log level, because some alarms are logged as
+// warnings.
 func (h recordingHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn || h.Handler.Enabled(ctx, level)
 }
@@ -50,7 +50,7 @@ func (h recordingHandler) Enabled(ctx context.Context, level slog.Level) bool {
 // Handle implements [slog.Handler].
 func (h recordingHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
-		h.logged.recordLine(&r)
+		h.history.recordLine(&r)
 	}
 	if !h.Handler.Enabled(ctx, r.Level) {
 		return nil
@@ -60,16 +60,16 @@ func (h recordingHandler) Handle(ctx context.Context, r slog.Record) error {
 
 // WithAttrs implements [slog.Handler].
 func (h recordingHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return recordingHandler{h.Handler.WithAttrs(attrs), h.logged}
+	return recordingHandler{h.Handler.WithAttrs(attrs), h.history}
 }
 
 // WithGroup implements [slog.Handler].
 func (h recordingHandler) WithGroup(name string) slog.Handler {
-	return recordingHandler{h.Handler.WithGroup(name), h.logged}
+	return recordingHandler{h.Handler.WithGroup(name), h.history}
 }
 
-// recordLine recognises an alarm by the text of its log line, and records the time.
-func (a *loggedAlarms) recordLine(r *slog.Record) {
+// recordLine records the current time if r is an alarm.
+func (a *alarmHistory) recordLine(r *slog.Record) {
 	text := r.Message
 	r.Attrs(func(attr slog.Attr) bool {
 		if attr.Key == "error" {
@@ -77,7 +77,7 @@ func (a *loggedAlarms) recordLine(r *slog.Record) {
 		}
 		return true
 	})
-	kind := kindOf(text)
+	kind := classify(text)
 	if kind < 0 && r.Level >= slog.LevelError && strings.HasPrefix(text, "alarm") {
 		kind = len(kinds) - 1 // otherKind
 	}
@@ -87,7 +87,7 @@ func (a *loggedAlarms) recordLine(r *slog.Record) {
 }
 
 // isRecent reports whether an alarm of this kind was logged within eventAlarmDuration.
-func (a *loggedAlarms) isRecent(kind int) bool {
+func (a *alarmHistory) isRecent(kind int) bool {
 	if a == nil {
 		return false
 	}

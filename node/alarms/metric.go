@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metric shows each kind of alarm, raised or not.
+// Metric is a Prometheus gauge with one series per kind of alarm: 1 if raised, otherwise 0.
 type Metric struct {
-	logged     *loggedAlarms
+	history    *alarmHistory
 	conditions func() []string
 }
 
@@ -16,10 +16,10 @@ var alarmDescription = prometheus.NewDesc("risknet_alarm",
 	"1 while an alarm of docs/operations.md exists, and for an hour after an alarm about an event. The label is the kind of alarm; other stands for all kinds without a label, which are in the node's log.",
 	[]string{"alarm"}, nil)
 
-// NewMetric returns the metric. It gets alarms about events from a log that [RecordAlarms] has returned. It
-// calls conditions for the texts of the alarms about conditions that exist now.
+// NewMetric returns a Metric. One-off alarms are taken from log, which must come from
+// [RecordAlarms]. conditions must return the texts of the lasting alarms that currently apply.
 func NewMetric(log *slog.Logger, conditions func() []string) *Metric {
-	return &Metric{logged: alarmsLoggedBy(log), conditions: conditions}
+	return &Metric{history: historyOf(log), conditions: conditions}
 }
 
 // Describe implements [prometheus.Collector].
@@ -29,12 +29,12 @@ func (m *Metric) Describe(ch chan<- *prometheus.Desc) { ch <- alarmDescription }
 func (m *Metric) Collect(ch chan<- prometheus.Metric) {
 	raised := make([]float64, len(kinds))
 	for _, text := range m.conditions() {
-		if i := kindOf(text); i >= 0 && kinds[i].isCondition {
+		if i := classify(text); i >= 0 && kinds[i].isCondition {
 			raised[i] = 1
 		}
 	}
 	for i, kind := range kinds {
-		if !kind.isCondition && m.logged.isRecent(i) {
+		if !kind.isCondition && m.history.isRecent(i) {
 			raised[i] = 1
 		}
 		if kind.name != "" {

@@ -42,7 +42,7 @@ func TestMetricShowsCurrentAndRecentAlarms(t *testing.T) {
 			log.Error(c.logged)
 		}
 		if got := raisedKinds(t, NewMetric(log, func() []string { return []string{c.condition} })); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q are raised, want %q", name, got, c.want)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
