@@ -45,9 +45,9 @@ var guards = map[string]bug{
 	"a retired key signs nothing": {"risk/step.go",
 		"if !key.InUse(s.now) {", "if false {", "risk", "TestKeysRotate|TestWhoMaySendWhat"},
 	"the hub takes few hints": {"node/usual/hints.go",
-		"if today >= maxHintsPerDay {", "if false {", "node/usual", "TestHubLimitsHintsPerDay"},
+		"if hintsToday >= maxHintsPerDay {", "if false {", "node/usual", "TestHubLimitsHintsPerDay"},
 	"a hint is for the reporter alone": {"node/usual/hints.go",
-		"r.ID != reporterPrefix+member && r.Value == ownReporter.String() {", "false {", "node/usual", "TestInstitutionsClaimingSameReportingIDGetNoHints"},
+		"r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {", "false {", "node/usual", "TestInstitutionsClaimingSameReportingIDGetNoHints"},
 
 	// Raft's port.
 	"a message is of who its certificate says": {"consensus/sender.go",
