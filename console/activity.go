@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// shownDays is the number of days for which the page of a subject shows stopped payments.
-	shownDays = 30
+	// activityDays is the number of days for which the page of a subject shows stopped payments.
+	activityDays = 30
 	// maxCountedPayments limits how many stopped payments the page counts. The newest are counted
 	// first.
 	maxCountedPayments = 5000
@@ -30,7 +30,7 @@ const (
 // activity summarizes what the institution's own nodes have recorded about one subject, such as a
 // merchant or a phone number.
 type activity struct {
-	days       [shownDays]stoppedCounts // the last element is today
+	days       [activityDays]stoppedCounts // the last element is today
 	stopped    int
 	hasMore    bool // there are older stopped payments, which were not counted
 	amounts    map[string]int64
@@ -129,8 +129,8 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	if len(a.newest) < maxShownPayments {
 		a.newest = append(a.newest, decision)
 	}
-	if daysAgo := daysBetween(startOfDay(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < shownDays {
-		a.days[shownDays-1-daysAgo].add(decision.Answer.GetAdvice())
+	if daysAgo := daysBetween(startOfDay(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < activityDays {
+		a.days[activityDays-1-daysAgo].add(decision.Answer.GetAdvice())
 	}
 	currency, amount := decision.Payment.GetCurrency(), decision.Payment.GetAmount()
 	if amount != 0 {
@@ -181,8 +181,8 @@ func (h *searchHandlers) alertsAboutListings(v *visit, list []*apiv1.Listing) (g
 	return groups, err
 }
 
-// isAccusing reports whether a listing is in force and treats its subject as a suspect rather than
-// a victim.
-func isAccusing(l *apiv1.Listing) bool {
+// isSuspectInForce reports whether a listing is in force and treats its subject as a suspect rather
+// than a victim.
+func isSuspectInForce(l *apiv1.Listing) bool {
 	return !hasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
 }

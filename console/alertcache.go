@@ -25,22 +25,22 @@ type alertCache struct {
 }
 
 // read fetches new alerts from the node and returns all cached alerts. Because a page is waiting,
-// it gives up after briefWait and sets isComplete to false.
+// it gives up after pageWait and sets isComplete to false.
 func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	start := time.Now()
 	err = node.WatchAlerts(ctx, c.lastCursor, false, func(a *apiv1.Alert) error {
 		c.alerts, c.lastCursor, c.lostAlerts = append(c.alerts, a), a.Cursor, c.lostAlerts+a.Lost
-		if len(c.alerts)%1000 == 0 && time.Since(start) > briefWait {
-			return errTimeIsUp
+		if len(c.alerts)%1000 == 0 && time.Since(start) > pageWait {
+			return errTimeBudgetExceeded
 		}
 		return nil
 	})
 	if excess := len(c.alerts) - maxAlerts; excess > 0 {
 		c.alerts = slices.Clone(c.alerts[excess:])
 	}
-	isComplete = !errors.Is(err, errTimeIsUp)
+	isComplete = !errors.Is(err, errTimeBudgetExceeded)
 	if !isComplete {
 		err = nil
 	}
@@ -99,9 +99,9 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 // now.
 const paymentReleased = "can_go_on"
 
-// wasLetThrough reports whether the payment was neither denied nor held when it was checked, so the
+// wasNotBlocked reports whether the payment was neither denied nor held when it was checked, so the
 // money may have been paid out.
-func wasLetThrough(a *apiv1.Alert) bool {
+func wasNotBlocked(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
 

@@ -74,7 +74,7 @@ func (v *visit) alertView(g *alertGroup, maxPayments int) alertView {
 	}
 	sums := map[string]int64{}
 	for _, p := range g.payments {
-		if (wasLetThrough(p) || newest.What == paymentReleased) && p.Amount != 0 {
+		if (wasNotBlocked(p) || newest.What == paymentReleased) && p.Amount != 0 {
 			sums[p.Currency] += p.Amount
 		}
 	}
@@ -128,9 +128,9 @@ func (c *Console) alertsPage(v *visit) error {
 }
 
 // addCurrentStates looks up each group's listing and copies its state and note into views. Lookups
-// that take longer than briefWait are skipped.
+// that take longer than pageWait are skipped.
 func (c *Console) addCurrentStates(v *visit, groups []*alertGroup, views []alertView) {
-	ctx, cancel := context.WithTimeout(v.Context(), briefWait)
+	ctx, cancel := context.WithTimeout(v.Context(), pageWait)
 	defer cancel()
 	var lookups errgroup.Group
 	lookups.SetLimit(8)
@@ -266,8 +266,8 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 	return v.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAlertedDecision picks the decision that the group's alerts refer to when several payments share a
-// transaction id. It returns nil if the id is unambiguous.
+// findAlertedDecision picks the decision that the group's alerts refer to when several payments
+// share a transaction id. It returns nil if the id is unambiguous.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	answers, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.OnePayment(answers) {

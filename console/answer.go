@@ -25,8 +25,8 @@ type answerView struct {
 	Braked  string // names rules that ran as in the previous rule set; or empty
 }
 
-// CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the result can be
-// recorded: for the payer's device, or for this one payment.
+// CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the result can
+// be recorded: for the payer's device, or for this one payment.
 func (a *answerView) CanRecordIdentityCheck() bool {
 	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
 }
@@ -58,8 +58,8 @@ type exitView struct {
 	EN, ZH   apiv1.AnswerExit
 }
 
-// newAnswerView prepares an answer for a page. Subjects has the names of the checked subjects, in the
-// order of the check.
+// newAnswerView prepares an answer for a page. Subjects has the names of the checked subjects, in
+// the order of the check.
 func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subjects []string) *answerView {
 	a := &answerView{Answer: apiv1.AnswerOf(response)}
 	subjectName := func(i int32) string {

@@ -38,13 +38,13 @@ func (h *complaintHandlers) showNotice(v *visit, decision *apiv1.Decision, notic
 	if !query.Has("in") {
 		noticeLocale = v.locale
 	}
-	otherQuery := url.Values{"in": {noticeLocale.other().tag()}}
+	otherQuery := url.Values{"in": {noticeLocale.otherLanguage().languageTag()}}
 	var receipts []string
 	if number := query.Get("objection"); number != "" {
 		otherQuery.Set("objection", number)
 		receipts = h.objections.receipts(number)
 	}
-	page := &noticeView{Language: noticeLocale.tag(), Other: pageURL(noticeAddress, otherQuery)}
+	page := &noticeView{Language: noticeLocale.languageTag(), Other: pageURL(noticeAddress, otherQuery)}
 	notice, err := client.NoticeOf(decision, h.node.Profile().Institution, receipts, noticeLocale.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
 		page.Forbidden = true
@@ -80,7 +80,7 @@ func (h *complaintHandlers) answerNotice(v *visit) error {
 	}
 	check := h.checks.get(number)
 	if check == nil || check.answer == nil {
-		return errForgottenCheck
+		return errCheckExpired
 	}
 	decision := &apiv1.Decision{Answer: check.answer, AtMs: wallclock.Now().UnixMilli(), Payment: &apiv1.Payment{}}
 	for _, f := range check.form.Payment {

@@ -161,7 +161,7 @@ func (c *Console) checkPayment(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	check := &rememberedCheck{form: readForm(v.PostForm)}
+	check := &recentCheck{form: readForm(v.PostForm)}
 	if v.PostForm.Has("more") {
 		for range min(extraRows, risk.MaxSubjects-len(check.form.Subjects)) {
 			check.form.Subjects = append(check.form.Subjects, subjectRow{Kind: risk.KindAccount.String()})
@@ -185,7 +185,7 @@ func (c *Console) answerPage(v *visit) error {
 	check := c.checks.get(number)
 	switch {
 	case check == nil:
-		return errForgottenCheck
+		return errCheckExpired
 	case check.err != nil:
 		return v.showForm(httpStatus(check.err), check.form, "", nil, check.err)
 	case check.answer == nil:
@@ -204,4 +204,4 @@ func (c *Console) answerPage(v *visit) error {
 	return v.showForm(http.StatusOK, check.form, sharedAddress, answer, nil)
 }
 
-var errForgottenCheck = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")
+var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")

@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/audit"
 )
 
+// auditNode is the part of the node API that the auditor's pages use.
 type auditNode interface {
 	NetworkStatus(ctx context.Context) (*apiv1.StatusResponse, error)
 	FindInstitution(ctx context.Context, reporter string) (*apiv1.Institution, error)
@@ -35,7 +36,7 @@ func (c *Console) auditPages() pages {
 		"GET /ledger.csv":             d.ledgerCSV,
 		"GET /ledger/{entry}":         d.entryPage,
 		"GET /then":                   d.pastPage,
-		"POST /then":                  d.askPast,
+		"POST /then":                  d.startPastCheck,
 		"GET /then/{number}":          d.pastAnswerPage,
 	}
 	for pattern, page := range handlers {
@@ -50,8 +51,8 @@ func (c *Console) auditPages() pages {
 	return handlers
 }
 
-// explainAuditError explains an error from package audit. That package reports errors in English only, so
-// explainAuditError adds a Chinese hint on Chinese pages.
+// explainAuditError explains an error from package audit. That package reports errors in English
+// only, so explainAuditError adds a Chinese hint on Chinese pages.
 func (l locale) explainAuditError(err error) *errorView {
 	result := l.explainCallError(err)
 	if result == nil || result.Hint != "" {
@@ -95,9 +96,9 @@ type auditHandlers struct {
 	pastChecks []pastCheck
 
 	lastRestored pastState     // cached network state of the last historical check
-	days         ledgerCounter // counts the ledger entries of recent days
+	dailyCounter ledgerCounter // counts the ledger entries of recent days
 
-	newest backgroundValue[*newestEntries]
+	newestCache backgroundValue[*newestEntries]
 }
 
 func (h *auditHandlers) openLedger() (auditLedger, error) { return openAuditLedger(h.node.Profile()) }

@@ -20,8 +20,8 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// newAuditedNetwork starts a network with two nodes and one listing, and returns it with an auditor's
-// client.
+// newAuditedNetwork starts a network with two nodes and one listing, and returns it with an
+// auditor's client.
 func newAuditedNetwork(t *testing.T) (*testnet.Local, *client.Client) {
 	t.Helper()
 	network := newNetwork(t, 2).Local
@@ -36,8 +36,8 @@ func newAuditedNetwork(t *testing.T) (*testnet.Local, *client.Client) {
 	return network, auditor
 }
 
-// corruptListing flips a bit of the listing directly in one node's database, and returns that node's
-// institution.
+// corruptListing flips a bit of the listing directly in one node's database, and returns that
+// node's institution.
 func corruptListing(t *testing.T, network *testnet.Local) (institution string) {
 	t.Helper()
 	lastNode := network.Plan.Nodes[len(network.Plan.Nodes)-1]

@@ -89,7 +89,8 @@ func (node *fakeNode) closeDays(t *testing.T) {
 	}
 }
 
-// useLedgerWithAllReporters gives the console a ledger in which every institution has reported one merchant.
+// useLedgerWithAllReporters gives the console a ledger in which every institution has reported one
+// merchant.
 func useLedgerWithAllReporters(t *testing.T, c *console.Console) {
 	t.Helper()
 	_, key, _ := ed25519.GenerateKey(nil)

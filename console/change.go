@@ -21,27 +21,27 @@ const approvalProtocol = 5
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func (c *Console) changePage(v *visit) error {
-	order, err := c.ruleOrder(v, v.URL.Query())
+	cmd, err := c.buildRuleCommand(v, v.URL.Query())
 	if err != nil {
 		return err
 	}
-	return v.showOrder(order)
+	return v.showHubCommand(cmd)
 }
 
 func (c *Console) changeRules(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	order, err := c.ruleOrder(v, v.PostForm)
+	cmd, err := c.buildRuleCommand(v, v.PostForm)
 	if err != nil {
 		return err
 	}
-	return c.signOrder(v, order)
+	return c.signHubCommand(v, cmd)
 }
 
-// ruleOrder builds a change to the active rules from form values, for the user to confirm and sign.
-// It fails if the active rule set has changed since the user opened the page.
-func (c *Console) ruleOrder(v *visit, values url.Values) (*hubOrder, error) {
+// buildRuleCommand builds a change to the active rules from form values, for the user to confirm
+// and sign. It fails if the active rule set has changed since the user opened the page.
+func (c *Console) buildRuleCommand(v *visit, values url.Values) (*hubCommand, error) {
 	network, err := c.node.Network(v.Context())
 	if err != nil {
 		return nil, err
@@ -54,24 +54,24 @@ func (c *Console) ruleOrder(v *visit, values url.Values) (*hubOrder, error) {
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
 		return nil, errors.New(v.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
 	}
-	order := &hubOrder{Title: "Change the rules in force", action: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
+	cmd := &hubCommand{Title: "Change the rules in force", action: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")
-	order.hidden = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
+	cmd.hidden = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
 	switch action {
 	case "activate", "restore":
-		return order, c.prepareActivation(v, order, values, network, sets)
+		return cmd, c.prepareActivation(v, cmd, values, network, sets)
 	case "off", "on":
 		if network.Protocol < approvalProtocol {
 			return nil, errors.New(v.translate("protocol: to turn single rules off takes protocol %d; publish a rule set without the rule", approvalProtocol))
 		}
-		return order, c.prepareRuleSwitch(v, order, values, sets)
+		return cmd, c.prepareRuleSwitch(v, cmd, values, sets)
 	}
 	return nil, errNoPage
 }
 
-// prepareActivation fills in the command that activates a rule set. Reactivating an earlier set needs
-// only one signature.
-func (c *Console) prepareActivation(v *visit, order *hubOrder, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
+// prepareActivation fills in the command that activates a rule set. Reactivating an earlier set
+// needs only one signature.
+func (c *Console) prepareActivation(v *visit, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
 	version, err := v.parseVersion("version", values.Get("version"), sets)
 	if err != nil {
 		return err
@@ -79,35 +79,35 @@ func (c *Console) prepareActivation(v *visit, order *hubOrder, values url.Values
 	if version == sets.Active {
 		return errors.New(v.translate("version: rule set %d is in force already", version))
 	}
-	order.hidden = append(order.hidden, field{Name: "version", Value: fmt.Sprint(version)})
+	cmd.hidden = append(cmd.hidden, field{Name: "version", Value: fmt.Sprint(version)})
 	source, err := c.node.RuleSource(v.Context(), version)
 	if err != nil {
 		return err
 	}
 	if isOldProtocol := network.Protocol < approvalProtocol; isOldProtocol || explain.WasInForce(sets, source) {
-		order.params = &risk.ActivateRules{Version: version}
+		cmd.params = &risk.ActivateRules{Version: version}
 		if !isOldProtocol && sets.Active != 0 && values.Get("do") == "restore" {
-			order.params = &risk.RestoreRules{From: sets.Active, To: version}
+			cmd.params = &risk.RestoreRules{From: sets.Active, To: version}
 		}
 		return nil
 	}
-	order.params, order.needsQuorum, order.trial = &risk.ActivateRules{Version: version}, true, c.lastTrial(source)
+	cmd.params, cmd.needsQuorum, cmd.trial = &risk.ActivateRules{Version: version}, true, c.lastTrial(source)
 	return nil
 }
 
 // prepareRuleSwitch fills in the command that turns one rule off for some hours, or back on.
-func (c *Console) prepareRuleSwitch(v *visit, order *hubOrder, values url.Values, sets *apiv1.RuleSetsResponse) error {
+func (c *Console) prepareRuleSwitch(v *visit, cmd *hubCommand, values url.Values, sets *apiv1.RuleSetsResponse) error {
 	rule := values.Get("rule")
 	if _, err := explain.RuleInForce(v.Context(), c.node, sets.Active, rule); err != nil && values.Get("do") == "off" {
 		return err
 	}
-	order.hidden = append(order.hidden, field{Name: "rule", Value: rule})
-	order.resultURL = "rules#rule-" + url.PathEscape(rule) // scrolls to the rule's row
+	cmd.hidden = append(cmd.hidden, field{Name: "rule", Value: rule})
+	cmd.resultURL = "rules#rule-" + url.PathEscape(rule) // scrolls to the rule's row
 	if values.Get("do") == "on" {
 		if !slices.ContainsFunc(sets.Off, func(off *apiv1.RuleOff) bool { return off.Rule == rule }) {
 			return errors.New(v.translate("rule: %s is not off", rule))
 		}
-		order.params = &risk.SwitchRule{Version: sets.Active, Rule: rule}
+		cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule}
 		return nil
 	}
 	hours := maxOffHours
@@ -117,8 +117,8 @@ func (c *Console) prepareRuleSwitch(v *visit, order *hubOrder, values url.Values
 			return errors.New(v.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxOffHours))
 		}
 	}
-	order.fields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}
-	order.hidden = append(order.hidden, field{Name: "hours", Value: strconv.Itoa(hours)})
-	order.params = &risk.SwitchRule{Version: sets.Active, Rule: rule, Millis: (time.Duration(hours) * time.Hour).Milliseconds()}
+	cmd.fields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}
+	cmd.hidden = append(cmd.hidden, field{Name: "hours", Value: strconv.Itoa(hours)})
+	cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule, Millis: (time.Duration(hours) * time.Hour).Milliseconds()}
 	return nil
 }

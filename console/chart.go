@@ -24,18 +24,18 @@ type column struct {
 	Title string // tooltip with the column's numbers
 	Below string // text under the column; most columns have none
 	Mark  string // why the column is unusual; empty for most
-	Parts []part
+	Parts []columnPart
 }
 
-type part struct {
+type columnPart struct {
 	Class string
 	N     uint64
 }
 
-// stoppedParts returns the parts of a column of stopped payments. All charts use it, so their
+// stoppedColumnParts returns the parts of a column of stopped payments. All charts use it, so their
 // colours are consistent.
-func stoppedParts(stepUp, limited, refused uint64) []part {
-	return []part{{"verify", stepUp}, {"limit", limited}, {"stop", refused}}
+func stoppedColumnParts(stepUp, limited, refused uint64) []columnPart {
+	return []columnPart{{"verify", stepUp}, {"limit", limited}, {"stop", refused}}
 }
 
 func (c *column) sum() (n uint64) {

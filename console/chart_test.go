@@ -52,9 +52,9 @@ func parseNumber(t *testing.T, text string) float64 {
 func TestChartHasColumnForEachHour(t *testing.T) {
 	c := &chart{Label: `Most at "02:00"`, Height: 120, Scale: true}
 	for range 23 {
-		c.Columns = append(c.Columns, column{Title: "hour", Parts: []part{{"verify", 10}, {"limit", 0}, {"stop", 2}}})
+		c.Columns = append(c.Columns, column{Title: "hour", Parts: []columnPart{{"verify", 10}, {"limit", 0}, {"stop", 2}}})
 	}
-	c.Columns = append(c.Columns, column{Title: "08:00 · <b>", Below: "08:00", Mark: "74 refused", Parts: []part{{"verify", 11}, {"limit", 1}, {"stop", 74}}})
+	c.Columns = append(c.Columns, column{Title: "08:00 · <b>", Below: "08:00", Mark: "74 refused", Parts: []columnPart{{"verify", 11}, {"limit", 1}, {"stop", 74}}})
 	elements := parseElements(t, string(c.SVG()))
 	if svg := elements[0]; svg.attributes["role"] != "img" || svg.attributes["aria-label"] != c.Label || svg.attributes["viewBox"] != "" {
 		t.Errorf("unexpected svg attributes %v", svg.attributes)

@@ -109,8 +109,8 @@ func (c *Console) readRuleSet(v *visit, version uint32) ([]byte, *rules.Set, err
 	return source, set, nil
 }
 
-// parseVersion parses a rule set version and verifies that it was published. name is the form field,
-// for the error message.
+// parseVersion parses a rule set version and verifies that it was published. name is the form
+// field, for the error message.
 func (v *visit) parseVersion(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
@@ -163,9 +163,9 @@ func (c *Console) readComparison(v *visit) (*compareView, error) {
 	return view, nil
 }
 
-// previousVersion returns the version that precedes the given one. The first version has no predecessor,
-// so previousVersion returns the newest instead. The page then shows what a rollback to the first version
-// would change.
+// previousVersion returns the version that precedes the given one. The first version has no
+// predecessor, so previousVersion returns the newest instead. The page then shows what a rollback
+// to the first version would change.
 func previousVersion(sets *apiv1.RuleSetsResponse, version uint32) (before uint32) {
 	newest := version
 	for _, set := range sets.RuleSets {

@@ -54,9 +54,9 @@ func (h *complaintHandlers) complaintPage(v *visit) error {
 	return h.showComplaint(v, &complaintView{}, nil)
 }
 
-// enteredAnswer returns a page prefilled from a submitted form, so that the user need not retype
-// anything.
-func enteredAnswer(form url.Values) *complaintView {
+// viewFromAnswerForm returns a page prefilled from a submitted form, so that the user need not
+// retype anything.
+func viewFromAnswerForm(form url.Values) *complaintView {
 	papers, _ := parseHiddenPapers(form) // on error, the user must select the files again
 	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, Act: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
 }
@@ -94,18 +94,18 @@ func (h *complaintHandlers) showComplaint(v *visit, page *complaintView, formErr
 	}
 	page.complaintRow = h.newComplaintRow(v, complaint, reporterNames, network.Hub)
 	if complaint.WaitsFor == "" {
-		closedPeriods, err := h.closedPeriods(v)
+		closedPeriods, err := h.fetchHolidays(v)
 		if err != nil {
 			return err
 		}
-		page.addLastDue(v.locale, complaint, closedPeriods)
+		page.addLastDeadline(v.locale, complaint, closedPeriods)
 	}
 	if complaint.Basis != "" {
 		page.Basis = v.lookupLabel(basisTexts, complaint.Basis)
 	}
 	page.MissingAnswerText, page.Steps = v.missingAnswerText(complaint), h.decryptSteps(v, complaint)
 	if h.role() != roleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.Sealed != "" }) {
-		page.Sealed = v.sharingText(complaint)
+		page.Sealed = v.accessRequestText(complaint)
 		if page.Key, err = h.missingKeyNotice(v, ""); err != nil {
 			return err
 		}
@@ -160,8 +160,8 @@ func (h *complaintHandlers) decryptSteps(v *visit, complaint *apiv1.Complaint) (
 	return steps
 }
 
-// sharingText explains how to ask the hub for access to a complaint's encrypted texts.
-func (l locale) sharingText(complaint *apiv1.Complaint) string {
+// accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
+func (l locale) accessRequestText(complaint *apiv1.Complaint) string {
 	return fmt.Sprintf(l.either("Only the hub can share the sealed texts. Call it, and name complaint %s. It opens the complaint in its console, chooses your institution under “Let another institution read this”, and presses “Let them read it”. The texts then stand here.",
 		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
 }
@@ -228,8 +228,8 @@ func (p *complaintView) NeedsReceipt() bool {
 	return slices.ContainsFunc(p.PossibleAnswers, func(o option) bool { return needsReceipt(o.Value) })
 }
 
-// parseAct parses an option value produced by possibleAnswers.
-func parseAct(text string) (answer risk.ComplaintAnswer, err error) {
+// parseComplaintAnswer parses an option value produced by possibleAnswers.
+func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) {
 	name, detail, _ := strings.Cut(text, " ")
 	if name == "" {
 		return answer, newPageError("请选择答复方式", "act: is missing; choose what to answer")
@@ -250,7 +250,7 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 		if complaint.Late {
 			errorCount++
 		}
-		return append(l.endingEffects(complaint), l.errorCountText(complaint, errorCount))
+		return append(l.liftEffects(complaint), l.errorCountText(complaint, errorCount))
 	case risk.Confirm:
 		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.errorCountText(complaint, 3)}
 	case risk.AskPapers:
@@ -267,7 +267,7 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 		}
 		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.errorCountText(complaint, 1)}
 	case risk.Overturn:
-		return append(l.endingEffects(complaint), l.errorCountText(complaint, 3))
+		return append(l.liftEffects(complaint), l.errorCountText(complaint, 3))
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func (l locale) errorCountText(complaint *apiv1.Complaint, n int) string {
 	return l.translate("Errors that count against its reporter: %d.", n)
 }
 
-func (l locale) endingEffects(complaint *apiv1.Complaint) []string {
+func (l locale) liftEffects(complaint *apiv1.Complaint) []string {
 	texts := []string{l.translate("The listing %s ends at once, at all institutions. That cannot be undone.", complaint.Listing)}
 	if complaint.Ground == risk.NotMe.String() {
 		return append(texts, l.translate("If it is one of several identifiers of a case, the others stay."))

@@ -28,8 +28,8 @@ func (h *complaintHandlers) handleComplaintForm(v *visit) error {
 	return h.confirmAnswer(v, form, nil)
 }
 
-// actView is the confirmation page for an answer to a complaint.
-type actView struct {
+// confirmAnswerView is the confirmation page for an answer to a complaint.
+type confirmAnswerView struct {
 	ID, Chosen     string
 	Effects        []string
 	Hidden         []field
@@ -45,7 +45,7 @@ type actView struct {
 type signerChoice struct{ Key, Name string }
 
 func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr error) error {
-	entered := enteredAnswer(form)
+	prefilled := viewFromAnswerForm(form)
 	complaint, err := h.findComplaint(v, form.Get("id"))
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 	message, err := readNoteAndPapers(form)
 	var answer risk.ComplaintAnswer
 	if err == nil {
-		answer, err = parseAct(form.Get("act"))
+		answer, err = parseComplaintAnswer(form.Get("act"))
 	}
 	network, nodeErr := h.node.Network(v.Context())
 	if nodeErr != nil {
@@ -71,14 +71,14 @@ func (h *complaintHandlers) confirmAnswer(v *visit, form url.Values, formErr err
 		err = client.VerifyReceipt(complaint, form.Get("receipt"))
 	}
 	if err != nil {
-		return h.showComplaint(v, entered, err)
+		return h.showComplaint(v, prefilled, err)
 	}
 	strictestAdvice := ""
 	if answer.AtMost != 0 {
 		strictestAdvice = v.word(answer.AtMost.String())
 	}
-	page := &actView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: v.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: entered.Papers, Fault: v.explainError(formErr),
-		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: entered.Receipt}}}
+	page := &confirmAnswerView{ID: complaint.Id, Chosen: answerOptions[index].Text, Effects: v.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Fault: v.explainError(formErr),
+		Hidden: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
 	for _, p := range page.Papers {
 		page.Hidden = append(page.Hidden, field{Name: "kept", Value: p.Kept})
 	}
@@ -125,11 +125,12 @@ func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, fil
 	return names
 }
 
-// actOnComplaint sends an answer to a complaint, and returns the ledger size that includes it.
-func (v *visit) actOnComplaint(author *client.Author, answer client.Answering) (size uint64, err error) {
+// submitComplaintAnswer sends an answer to a complaint, and returns the ledger size that includes
+// it.
+func (v *visit) submitComplaintAnswer(author *client.Author, answer client.Answering) (size uint64, err error) {
 	results, size, err := client.SendActs(v.Context(), author, answer)
 	if err == nil && len(results) > 0 && results[0].Refusal != "" {
-		err = errors.New(v.actRefusal(results[0].Refusal))
+		err = errors.New(v.answerRefusalText(results[0].Refusal))
 	}
 	return size, err
 }
@@ -150,7 +151,7 @@ func (h *complaintHandlers) sendAnswer(v *visit) error {
 	if err != nil {
 		return err
 	}
-	answer, err := parseAct(form.Get("act"))
+	answer, err := parseComplaintAnswer(form.Get("act"))
 	if err != nil {
 		return err
 	}
@@ -184,7 +185,7 @@ func (h *complaintHandlers) sendAnswer(v *visit) error {
 	if needsAuditor {
 		return h.draftDecision(v, author, sealedAnswer)
 	}
-	size, err := v.actOnComplaint(author, sealedAnswer)
+	size, err := v.submitComplaintAnswer(author, sealedAnswer)
 	if err != nil {
 		return h.confirmAnswer(v, form, err)
 	}
@@ -200,8 +201,8 @@ func explainMissingReaderKey(v *visit, err error) error {
 	return err
 }
 
-// complaintRefusal explains why the network has refused a complaint.
-func (l locale) complaintRefusal(refusal string) string {
+// complaintRefusalText explains why the network has refused a complaint.
+func (l locale) complaintRefusalText(refusal string) string {
 	switch refusal {
 	case "":
 		return ""
@@ -218,15 +219,15 @@ func (l locale) complaintRefusal(refusal string) string {
 	case risk.BadField.String():
 		return l.translate("act: the complaint has changed since you opened the page; choose again")
 	}
-	return l.refusal(refusal)
+	return l.refusalText(refusal)
 }
 
-// actRefusal explains why the network refused an answer to a complaint.
-func (l locale) actRefusal(refusal string) string {
+// answerRefusalText explains why the network refused an answer to a complaint.
+func (l locale) answerRefusalText(refusal string) string {
 	if err := client.ExplainActRefusal(refusal); err != nil {
 		return l.either(err.Error(), bilingual.Chinese(err))
 	}
-	return l.complaintRefusal(refusal)
+	return l.complaintRefusalText(refusal)
 }
 
 func (h *complaintHandlers) auditorKeys(v *visit) (choices []signerChoice, err error) {
@@ -280,16 +281,16 @@ func (h *complaintHandlers) draftDecision(v *visit, author *client.Author, answe
 	return v.redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
 }
 
-// draftFile serves a draft as a download, for the hub to hand to the auditor.
-func (h *complaintHandlers) draftFile(v *visit) error {
+// downloadDraft serves a draft as a download, for the hub to hand to the auditor.
+func (h *complaintHandlers) downloadDraft(v *visit) error {
 	draft, err := h.findDraft(v)
 	if err != nil {
 		return err
 	}
-	return v.saveDraft(draft, "decision")
+	return v.sendDraftFile(draft, "decision")
 }
 
-func (v *visit) saveDraft(draft *client.CommandDraft, name string) error {
+func (v *visit) sendDraftFile(draft *client.CommandDraft, name string) error {
 	text, err := draft.Encode()
 	if err != nil {
 		return err
@@ -317,25 +318,25 @@ func (h *complaintHandlers) countersignPage(v *visit) error {
 // countersign shows what an uploaded draft would do. Once the auditor confirms, it serves the
 // signed draft as a download.
 func (h *complaintHandlers) countersign(v *visit) error {
-	uploaded, _, err := v.readFormFile("file", maxFormBytes)
+	fileContent, _, err := v.readFormFile("file", maxFormBytes)
 	if err != nil {
 		return err
 	}
 	isConfirmed := v.PostForm.Get("do") == "sign"
-	text := uploaded
+	text := fileContent
 	if isConfirmed {
 		text = nil
 		err = json.Unmarshal([]byte(v.PostForm.Get("text")), &text)
 	}
 	page := &countersignView{}
-	draft, err := h.readDecision(v, page, text, err)
+	draft, err := h.parseDecisionDraft(v, page, text, err)
 	if err == nil && isConfirmed {
 		var signer *client.Author
 		if signer, err = h.node.Cosigner(); err == nil {
 			err = signer.Cosign(draft)
 		}
 		if err == nil {
-			return v.saveDraft(draft, "signed")
+			return v.sendDraftFile(draft, "signed")
 		}
 	}
 	status := http.StatusOK
@@ -345,9 +346,9 @@ func (h *complaintHandlers) countersign(v *visit) error {
 	return v.show(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
 }
 
-// readDecision parses a draft and describes its effects in page. It fails if this profile is not
-// among the draft's signers.
-func (h *complaintHandlers) readDecision(v *visit, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
+// parseDecisionDraft parses a draft and describes its effects in page. It fails if this profile is
+// not among the draft's signers.
+func (h *complaintHandlers) parseDecisionDraft(v *visit, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
 	if formErr != nil {
 		return nil, errForm
 	}
@@ -364,7 +365,7 @@ func (h *complaintHandlers) readDecision(v *visit, page *countersignView, text [
 	if err != nil {
 		return nil, err
 	}
-	ownKeys, err := h.ownKeys()
+	ownKeys, err := h.profileKeyIDs()
 	if err != nil {
 		return nil, err
 	}

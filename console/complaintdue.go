@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// lastDue returns the deadline that applied when a complaint was closed. Closed complaints do not
-// store a deadline, so it is derived from the times of the steps. If the steps do not show whose
-// turn it was, lastDue returns the later of the reporter's and the hub's deadlines and sets
-// isUpperBound.
-func lastDue(complaint *apiv1.Complaint, holidays *risk.ClosedDays) (due int64, isUpperBound bool) {
+// lastDeadline returns the deadline that applied when a complaint was closed. Closed complaints do
+// not store a deadline, so it is derived from the times of the steps. If the steps do not show
+// whose turn it was, lastDeadline returns the later of the reporter's and the hub's deadlines and
+// sets isUpperBound. The reporter is the institution that created the disputed listing.
+func lastDeadline(complaint *apiv1.Complaint, holidays *risk.ClosedDays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.After(openedAt, risk.AnswerDays)
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
@@ -51,9 +51,9 @@ func closingTime(complaint *apiv1.Complaint) int64 {
 	return 0
 }
 
-// addLastDue sets the deadline in the row of a closed complaint. If the answer was late, it also
-// sets the delay.
-func (r *complaintRow) addLastDue(l locale, complaint *apiv1.Complaint, closedPeriods []*apiv1.ClosedPeriod) {
+// addLastDeadline sets the deadline in the row of a closed complaint. If the answer was late, it
+// also sets the delay.
+func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, closedPeriods []*apiv1.ClosedPeriod) {
 	closedAt := closingTime(complaint)
 	if complaint.WaitsFor != "" || closedAt == 0 {
 		return
@@ -62,7 +62,7 @@ func (r *complaintRow) addLastDue(l locale, complaint *apiv1.Complaint, closedPe
 	for _, p := range closedPeriods {
 		holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
 	}
-	due, isUpperBound := lastDue(complaint, holidays)
+	due, isUpperBound := lastDeadline(complaint, holidays)
 	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {
 		r.Due = fmt.Sprintf(l.either("%s at the latest", "最迟 %s"), r.Due)
 	}
@@ -71,9 +71,9 @@ func (r *complaintRow) addLastDue(l locale, complaint *apiv1.Complaint, closedPe
 	}
 }
 
-// closedPeriods returns the periods, such as holidays, that do not count towards complaint
+// fetchHolidays returns the periods, such as holidays, that do not count towards complaint
 // deadlines.
-func (h *complaintHandlers) closedPeriods(v *visit) (closed []*apiv1.ClosedPeriod, err error) {
+func (h *complaintHandlers) fetchHolidays(v *visit) (closed []*apiv1.ClosedPeriod, err error) {
 	_, err = h.node.Complaints(v.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
 		closed = page.Closed
 		return nil

@@ -45,7 +45,7 @@ func TestClosedComplaintDeadline(t *testing.T) {
 				t.Fatal(err)
 			}
 			row := complaintRow{}
-			row.addLastDue(locale{}, &apiv1.Complaint{State: tc.state, WaitsFor: state.WaitsFor(), Steps: tc.steps}, tc.holidays)
+			row.addLastDeadline(locale{}, &apiv1.Complaint{State: tc.state, WaitsFor: state.WaitsFor(), Steps: tc.steps}, tc.holidays)
 			dueText := formatTime(tc.wantDueDay * day)
 			if tc.wantUpperBound {
 				dueText += " at the latest"

@@ -60,7 +60,8 @@ func (h *complaintHandlers) missingHubKeyError(v *visit) (keyErr, err error) {
 	return errNoHubKey, nil
 }
 
-// createKey creates a sealing key and shows the previous page again, with the user's input preserved.
+// createKey creates a sealing key and shows the previous page again, with the user's input
+// preserved.
 func (h *complaintHandlers) createKey(v *visit) error {
 	form := url.Values{}
 	if strings.HasPrefix(v.Header.Get("Content-Type"), "multipart/") {
@@ -74,7 +75,7 @@ func (h *complaintHandlers) createKey(v *visit) error {
 	case form.Get("do") == "object":
 		return h.showObjectionForm(v, form, err)
 	case form.Get("do") == "answer":
-		return h.showComplaint(v, enteredAnswer(form), err)
+		return h.showComplaint(v, viewFromAnswerForm(form), err)
 	case err != nil:
 		return err
 	}
@@ -106,14 +107,14 @@ func (h *complaintHandlers) addKey(v *visit) error {
 	return err
 }
 
-// waitingRequests lists the objections and answers that were forwarded to the hub and still await
+// forwardedRequests lists the objections and answers that were forwarded to the hub and still await
 // processing.
-type waitingRequests struct {
+type forwardedRequests struct {
 	Institutions []string // the sender of each request
 	Fault        *errorView
 }
 
-func (h *complaintHandlers) readWaitingRequests(v *visit) (requests waitingRequests) {
+func (h *complaintHandlers) readForwardedRequests(v *visit) (requests forwardedRequests) {
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	list, err := h.node.PassedToHub(v.Context())
@@ -124,36 +125,36 @@ func (h *complaintHandlers) readWaitingRequests(v *visit) (requests waitingReque
 	return requests
 }
 
-// openedRow is the result for one complaint in a forwarded request. Refusal is empty if the network
-// accepted the complaint.
-type openedRow struct{ From, Complaint, Listing, Refusal string }
+// forwardingResult is the result for one complaint in a forwarded request. Refusal is empty if the
+// network accepted the complaint.
+type forwardingResult struct{ From, Complaint, Listing, Refusal string }
 
-type openedReport struct {
-	Rows  []openedRow
+type forwardingResults struct {
+	Rows  []forwardingResult
 	Fault *errorView
 }
 
-func (r *openedReport) add(from string, complaint risk.ID, listing, refusal string) {
-	r.Rows = append(r.Rows, openedRow{from, complaint.String(), listing, refusal})
+func (r *forwardingResults) add(from string, complaint risk.ID, listing, refusal string) {
+	r.Rows = append(r.Rows, forwardingResult{from, complaint.String(), listing, refusal})
 }
 
-// submitForwarded submits to the network the objections and answers that were forwarded to the hub, like
-// `risknet complaint take`.
+// submitForwarded submits to the network the objections and answers that were forwarded to the hub,
+// like `risknet complaint take`.
 func (h *complaintHandlers) submitForwarded(v *visit) error {
 	author, err := v.author()
 	if err != nil {
 		return err
 	}
-	report := &openedReport{}
+	report := &forwardingResults{}
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	_, err = client.OpenPassed(v.Context(), h.node, func(request *client.PassedRequest) error {
 		result, err := client.HandleRequest(v.Context(), author, request.Text)
 		for _, c := range result.Opened {
-			report.add(request.Institution, c.Complaint, c.Listing.String(), v.complaintRefusal(c.Refusal))
+			report.add(request.Institution, c.Complaint, c.Listing.String(), v.complaintRefusalText(c.Refusal))
 		}
 		for _, answer := range result.Acts {
-			report.add(request.Institution, answer.Complaint, answer.Listing, v.actRefusal(answer.Refusal))
+			report.add(request.Institution, answer.Complaint, answer.Listing, v.answerRefusalText(answer.Refusal))
 		}
 		return err
 	})

@@ -31,13 +31,13 @@ type objection struct {
 	node   string // the hub's node that received it; empty at the hub
 }
 
-// objectionStore holds the most recent objections entered in this console. At the hub, reports holds
-// the results of processing objections forwarded by other institutions.
+// objectionStore holds the most recent objections entered in this console. At the hub, reports
+// holds the results of processing objections forwarded by other institutions.
 type objectionStore struct {
 	mu               sync.Mutex
 	next             int
 	recentObjections [maxObjections]*objection
-	reports          []*openedReport
+	reports          []*forwardingResults
 }
 
 func (s *objectionStore) add(obj *objection) (number int) {
@@ -53,15 +53,15 @@ func (s *objectionStore) get(numberText string) (*objection, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil || number < 0 || number >= s.next || number < s.next-maxObjections {
-		return nil, errForgottenObjection
+		return nil, errObjectionExpired
 	}
 	return s.recentObjections[number%maxObjections], nil
 }
 
-var errForgottenObjection = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this console no longer has this objection; find it by its receipt under Complaints")
+var errObjectionExpired = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this console no longer has this objection; find it by its receipt under Complaints")
 
 // addReport stores r and returns the URL of its page.
-func (s *objectionStore) addReport(r *openedReport) string {
+func (s *objectionStore) addReport(r *forwardingResults) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reports = append(s.reports, r)
@@ -78,7 +78,7 @@ func (h *complaintHandlers) forwardedPage(v *visit) error {
 }
 
 // findReport returns the report with the given number, or nil.
-func (s *objectionStore) findReport(number int) *openedReport {
+func (s *objectionStore) findReport(number int) *forwardingResults {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if number < 0 || number >= len(s.reports) {
@@ -212,7 +212,7 @@ func (h *complaintHandlers) prepareObjection(v *visit, form url.Values) error {
 		return h.showObjectionForm(v, form, explainMissingReaderKey(v, err))
 	}
 	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
-		return h.showObjectionForm(v, form, errors.New(v.complaintRefusal(obj.complaints[0].Refusal)))
+		return h.showObjectionForm(v, form, errors.New(v.complaintRefusalText(obj.complaints[0].Refusal)))
 	}
 	obj.keylessReaders = v.readersWithoutKey(sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
@@ -254,7 +254,7 @@ func (h *complaintHandlers) showObjection(v *visit, formErr error) error {
 		if complaint.Refusal == "" {
 			listings = append(listings, complaint.Listing.String())
 		}
-		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), v.complaintRefusal(complaint.Refusal)})
+		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), v.complaintRefusalText(complaint.Refusal)})
 	}
 	page.Listings = strings.Join(listings, ", ")
 	title, status := v.translate("Send the objection"), http.StatusOK

@@ -28,8 +28,8 @@ const (
 	maxNoteSize = 4 << 10
 )
 
-// hiddenPaper carries a paper's name and hash over to the next form, so that the user need not select
-// the file again. Kept is the JSON value of the hidden field.
+// hiddenPaper carries a paper's name and hash over to the next form, so that the user need not
+// select the file again. Kept is the JSON value of the hidden field.
 type hiddenPaper struct {
 	client.Paper
 	Kept string

@@ -50,7 +50,7 @@ func (c *Console) complaintPages() pages {
 		"POST /complaints/key":               d.createKey,
 		"GET /complaints/sign":               d.countersignPage,
 		"POST /complaints/sign":              d.countersign,
-		"GET /complaints/drafts/{id}":        d.draftFile,
+		"GET /complaints/drafts/{id}":        d.downloadDraft,
 		"GET /complaints/{id}":               d.complaintPage,
 		"POST /complaints/{id}":              d.sendAnswer,
 		"POST /complaints/share/{id}":        d.shareTexts,
@@ -77,8 +77,8 @@ var (
 		{Name: "with_police", Label: "a case is open with the police or a court"}, {Name: "not_cured", Label: "nothing was corrected"}}
 )
 
-// lookupLabel returns the translated label for a protocol term. It falls back to the term itself, which
-// may come from a newer release.
+// lookupLabel returns the translated label for a protocol term. It falls back to the term itself,
+// which may come from a newer release.
 func (l locale) lookupLabel(labels []field, name string) string {
 	index := slices.IndexFunc(labels, func(f field) bool { return f.Name == name })
 	if index < 0 {
@@ -87,7 +87,8 @@ func (l locale) lookupLabel(labels []field, name string) string {
 	return l.translate(labels[index].Label)
 }
 
-// complaintRow is one complaint in a table.
+// complaintRow is one complaint in a table. The reporter is the institution that created the
+// listing, and the filer is the one that submitted the complaint.
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
 	Next                                 string // whose turn it is; empty if the complaint is closed
@@ -144,7 +145,7 @@ type complaintsView struct {
 	Partly    bool // the list is truncated
 	Ours      int  // complaints that this institution has to answer
 	Late      int  // how many of Ours are overdue
-	Passed    waitingRequests
+	Passed    forwardedRequests
 	Key       *keyNotice // nil if the institution has an encryption key
 	Receipt   string
 	CanCosign bool // the user is an auditor and cosigns hub decisions
@@ -181,7 +182,7 @@ func (h *complaintHandlers) showComplaints(v *visit, receipt string, formErr err
 		}
 	}
 	if role == roleHub {
-		page.Passed = h.readWaitingRequests(v)
+		page.Passed = h.readForwardedRequests(v)
 	}
 	status := http.StatusOK
 	if formErr != nil {
@@ -271,7 +272,7 @@ func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPar
 					continue
 				}
 				row := h.newComplaintRow(v, c, reporterNames, network.Hub)
-				row.addLastDue(v.locale, c, page.Closed)
+				row.addLastDeadline(v.locale, c, page.Closed)
 				if row.Late || v.URL.Query().Get("view") != viewLate {
 					rows = append(rows, row)
 				}

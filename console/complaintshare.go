@@ -94,5 +94,5 @@ func (h *complaintHandlers) shareTextsWith(v *visit, complaint *apiv1.Complaint,
 	if err != nil {
 		return 0, err
 	}
-	return v.actOnComplaint(author, sealedAnswer)
+	return v.submitComplaintAnswer(author, sealedAnswer)
 }

@@ -48,26 +48,26 @@ type Console struct {
 	// keysMu guards the profile's encryption keys.
 	keysMu sync.RWMutex
 
-	language      atomic.Pointer[locale] // nil follows the browser
-	theme         atomic.Pointer[string] // "light" or "dark"; nil follows the browser
-	userName      atomic.Pointer[string] // the user's name; nil if unknown
-	labels        fieldLabels
-	checks        rememberedChecks
-	reports       reportStore
-	alerts        alertCache
-	identifiers   knownIdentifiers
-	ruleSets      sync.Map      // ruleSet by version; a published set never changes
-	trials        sync.Map      // summary of the last trial, by the SHA-256 of the rule set
-	todayCounter  ledgerCounter // events for the hub's start page
-	weeklyCounter ledgerCounter // new listings per institution and week
-	nodeStatus    nodeStatusCache
-	outages       outageTracker
-	counts        menuCounts
-	stopped       backgroundValue[*stoppedDay]
-	yesterday     backgroundValue[*closedDay]
-	months        sync.Map                        // *backgroundValue[[]figures.Known] by month
-	lastDay       backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
-	newLeafReader func() (leafReader, error)
+	language       atomic.Pointer[locale] // nil follows the browser
+	theme          atomic.Pointer[string] // "light" or "dark"; nil follows the browser
+	userName       atomic.Pointer[string] // the user's name; nil if unknown
+	labels         fieldLabels
+	checks         recentChecks
+	reports        reportStore
+	alerts         alertCache
+	identifiers    knownIdentifiers
+	ruleSets       sync.Map      // ruleSet by version; a published set never changes
+	trials         sync.Map      // summary of the last trial, by the SHA-256 of the rule set
+	todayCounter   ledgerCounter // events for the hub's start page
+	weeklyCounter  ledgerCounter // new listings per institution and week
+	nodeStatus     nodeStatusCache
+	outages        outageTracker
+	counts         menuCounts
+	stoppedCache   backgroundValue[*stoppedSummary]
+	yesterdayCache backgroundValue[*dayTotals]
+	months         sync.Map                        // *backgroundValue[[]figures.Known] by month
+	lastDayCache   backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
+	newLeafReader  func() (leafReader, error)
 }
 
 // New returns a console. address is the host:port that browsers must use. directory holds the

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// rowsPerPage is the number of decisions on a page. maxCSVRows is the largest number of decisions
-	// in a CSV file.
+	// rowsPerPage is the number of decisions on a page. maxCSVRows is the largest number of
+	// decisions in a CSV file.
 	rowsPerPage, maxCSVRows = 50, 10_000
 )
 

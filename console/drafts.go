@@ -71,7 +71,7 @@ func (c *Console) readDrafts(v *visit, pageSize int) (rows []draftRow, page page
 	if page, err = v.newPager("drafts", len(drafts), pageSize); err != nil || len(drafts) == 0 {
 		return nil, page, err
 	}
-	ownKeys, err := c.ownKeys()
+	ownKeys, err := c.profileKeyIDs()
 	if err != nil {
 		return nil, page, err
 	}
@@ -81,8 +81,8 @@ func (c *Console) readDrafts(v *visit, pageSize int) (rows []draftRow, page page
 	return rows, page, nil
 }
 
-// ownKeys returns the ids of the profile's signing keys. The first is the user's own key.
-func (c *Console) ownKeys() ([]risk.ID, error) {
+// profileKeyIDs returns the ids of the profile's signing keys. The first is the user's own key.
+func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 	signer, err := c.node.Cosigner()
 	if err != nil {
 		return nil, err
@@ -206,7 +206,7 @@ func (c *Console) showDraft(v *visit, formErr error, subject subjectRow) error {
 	if err != nil {
 		return err
 	}
-	ownKeys, err := c.ownKeys()
+	ownKeys, err := c.profileKeyIDs()
 	if err != nil {
 		return err
 	}
@@ -375,7 +375,7 @@ func (c *Console) signDraft(v *visit, draft *client.CommandDraft, subject subjec
 		return size, err
 	}
 	if refusal != "" {
-		return size, errors.New(v.translate("draft: it was sent, and the network refused a part of it: %s", v.refusal(refusal)))
+		return size, errors.New(v.translate("draft: it was sent, and the network refused a part of it: %s", v.refusalText(refusal)))
 	}
 	return size, nil
 }

@@ -84,7 +84,7 @@ func (c *Console) editRules(v *visit) error {
 	}
 	action := v.PostForm.Get("do")
 	if program == nil || action != "try" && action != "publish" {
-		return c.rememberEdit(v, page)
+		return c.redirectToEditResult(v, page)
 	}
 	if action == "try" {
 		return c.startTrial(v, []byte(page.Source), "")
@@ -92,18 +92,19 @@ func (c *Console) editRules(v *visit) error {
 	version, err := c.publishSource(v, []byte(page.Source))
 	if err != nil {
 		page.Fault = v.explainError(err)
-		return c.rememberEdit(v, page)
+		return c.redirectToEditResult(v, page)
 	}
 	return v.redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
 }
 
-// rememberEdit stores the editor's state and redirects to it, so that the page can be reloaded.
-func (c *Console) rememberEdit(v *visit, page *editView) error {
+// redirectToEditResult stores the editor's state and redirects to it, so that the page can be
+// reloaded.
+func (c *Console) redirectToEditResult(v *visit, page *editView) error {
 	number := c.tasks.start(func(context.Context, *task) (any, error) { return page, nil })
 	return v.redirect("rules/edit/" + strconv.Itoa(number))
 }
 
-func (c *Console) editedPage(v *visit) error {
+func (c *Console) editResultPage(v *visit) error {
 	page, err := taskResult[*editView](c, v, "number", "Edit rules")
 	if page == nil || err != nil {
 		return err
@@ -211,8 +212,8 @@ func (c *Console) lastTrial(source []byte) *client.DraftTrial {
 // progressDelay is how long a page waits for a task before showing its progress instead.
 const progressDelay = 400 * time.Millisecond
 
-// taskResult returns the result of the task whose number is in the path variable pathVar. If the task
-// is still running, it renders a progress page and returns the zero value and a nil error.
+// taskResult returns the result of the task whose number is in the path variable pathVar. If the
+// task is still running, it renders a progress page and returns the zero value and a nil error.
 func taskResult[T any](c *Console, v *visit, pathVar, title string) (result T, err error) {
 	number, err := strconv.Atoi(v.PathValue(pathVar))
 	if err != nil {

@@ -118,8 +118,8 @@ var entryKinds = []entryKind{
 	{"rules_changed", ruleTopic, phrase{"The rules have changed", "规则已变更"}, phrase{"The rules have changed %d times", "规则已变更 %d 次"}, lookButton, within7Days, false, false},
 }
 
-// lookupEntryKind looks up an entry kind by name. It returns a generic kind for unknown names, which
-// newer nodes may send.
+// lookupEntryKind looks up an entry kind by name. It returns a generic kind for unknown names,
+// which newer nodes may send.
 func lookupEntryKind(kindName string) *entryKind {
 	if i := slices.IndexFunc(entryKinds, func(k entryKind) bool { return k.name == kindName }); i >= 0 {
 		return &entryKinds[i]

@@ -40,6 +40,8 @@ type exceptionsView struct {
 	Fault         *errorView
 }
 
+// exceptionRow is one exception in the list. Its subject, such as a merchant, is known only by
+// keyed hashes called tokens.
 type exceptionRow struct {
 	Kind, Advice, Comment, Extend, End string
 	ExpiresMS                          int64
@@ -99,7 +101,7 @@ func exceptionSubject(exception *apiv1.Override) string {
 // compareWithListings sets ClearedMS in each row whose subject's listings were withdrawn. Such an
 // exception is probably obsolete. isPartial reports that some rows were skipped.
 func (c *Console) compareWithListings(v *visit, rows []exceptionRow) (isPartial bool, err error) {
-	ctx, cancel := context.WithTimeout(v.Context(), briefWait)
+	ctx, cancel := context.WithTimeout(v.Context(), pageWait)
 	defer cancel()
 	group, groupContext := errgroup.WithContext(ctx)
 	group.SetLimit(8)
@@ -200,7 +202,7 @@ func (c *Console) addException(v *visit) error {
 func (c *Console) exceptionFromURL(v *visit) (*apiv1.Override, error) {
 	subject := v.URL.Query().Get("subject")
 	if _, err := parseSubject(subject); err != nil || subject == "" {
-		return nil, errSubject
+		return nil, errInvalidSubject
 	}
 	exceptions, _, err := c.node.OverridesWithoutListing(v.Context(), maxReadExceptions)
 	if err != nil {

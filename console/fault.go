@@ -26,7 +26,7 @@ func newPageError(chinese, english string, args ...any) error {
 	return pageError{bilingual.Errorf(chinese, english, args...)}
 }
 
-// isPageError reports whether err is a pageError or a join of pageErrors only.
+// isPageError reports whether err is a pageError or joins only such errors.
 func isPageError(err error) bool {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !isPageError(err) })
@@ -35,9 +35,9 @@ func isPageError(err error) bool {
 	return ok
 }
 
-// explainError prepares err for display, and returns nil if err is nil. On Chinese pages, a pageError is
-// shown in Chinese. Errors from a node or from package client stay in English so that the user can
-// quote them, and get a Chinese hint.
+// explainError prepares err for display, and returns nil if err is nil. On Chinese pages, a
+// pageError is shown in Chinese. Errors from a node or from package client stay in English so that
+// the user can quote them, and get a Chinese hint.
 func (l locale) explainError(err error) *errorView {
 	view := l.explainCallError(err)
 	if view == nil || !l.chinese {

@@ -74,12 +74,12 @@ func shortLabel(label string) string {
 	return template.HTMLEscapeString(strings.TrimPrefix(label, "或"))
 }
 
-// replaceFieldNames rewrites the error messages in a rendered page, replacing API field names with the
-// labels that the user sees.
+// replaceFieldNames rewrites the error messages in a rendered page, replacing API field names with
+// the labels that the user sees.
 func (v *visit) replaceFieldNames(page []byte) []byte {
 	labels := &v.console.labels
 	labelsOnPage := labels.add(v.locale, page)
-	labelOf := func(name string) string {
+	findLabel := func(name string) string {
 		name = name[strings.LastIndexByte(name, '.')+1:]
 		prefixedName := v.PostForm.Get("act") + "-" + name // pages with several forms prefix their field names
 		return cmp.Or(labelsOnPage[prefixedName], labelsOnPage[name], labelsOnPage[inputNames[name]], labels.find(v.locale, prefixedName), labels.find(v.locale, name), labels.find(v.locale, inputNames[name]))
@@ -95,7 +95,7 @@ func (v *visit) replaceFieldNames(page []byte) []byte {
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)
-			label := labelOf(string(parts[2]))
+			label := findLabel(string(parts[2]))
 			if label == "" || hasEnglishSentence && string(parts[3]) == ": " {
 				return prefix
 			}

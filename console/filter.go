@@ -97,22 +97,22 @@ func parseSubject(text string) (*apiv1.Subject, error) {
 	if role, kind, hasRole := strings.Cut(name, "."); hasRole {
 		s.Role, s.Kind = role, kind
 		if _, err := risk.ParseRole(role); err != nil {
-			return nil, errSubject
+			return nil, errInvalidSubject
 		}
 	}
 	if _, err := risk.ParseKind(s.Kind); err != nil {
-		return nil, errSubject
+		return nil, errInvalidSubject
 	}
 	for part := range strings.SplitSeq(tokens, "~") {
 		epoch, digits, _ := strings.Cut(part, ".")
 		number, err := strconv.ParseUint(epoch, 10, 32)
 		token, hexErr := hex.DecodeString(digits)
 		if err != nil || hexErr != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxSubjects {
-			return nil, errSubject
+			return nil, errInvalidSubject
 		}
 		s.Tokens = append(s.Tokens, &apiv1.AskedToken{Epoch: uint32(number), Token: token})
 	}
 	return s, nil
 }
 
-var errSubject = newPageError("该地址中的主体标识不完整，请在表单中重新填写", "subject: is damaged in this address; type the identifier into the form again")
+var errInvalidSubject = newPageError("该地址中的主体标识不完整，请在表单中重新填写", "subject: is damaged in this address; type the identifier into the form again")

@@ -184,10 +184,10 @@ func (c *Console) holdNotice(v *visit) error {
 		request.Language = "zh"
 	}
 	text, err := c.node.HoldNotice(v.Context(), request)
-	page := &holdNoticeView{Language: noticeLocale.tag(), ID: request.Id, Contact: request.Contact, Fault: v.explainError(err)}
+	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Fault: v.explainError(err)}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	here := "holds/" + url.PathEscape(request.Id) + "/notice"
-	page.Other = pageURL(here, url.Values{"in": {noticeLocale.other().tag()}, "contact": {request.Contact}})
+	page.Other = pageURL(here, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)

@@ -9,6 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// hubNode is the part of the node API that the hub's pages use. The hub is the institution that
+// operates the network.
 type hubNode interface {
 	explain.Node
 	ruleNode
@@ -26,6 +28,8 @@ type ruleNode interface {
 	PublishRules(ctx context.Context, author *client.Author, source []byte) (version uint32, err error)
 }
 
+// draftNode is the part of the node API for drafts. A draft is a command that is still collecting
+// signatures.
 type draftNode interface {
 	Drafts(ctx context.Context) ([]client.KeptDraft, error)
 	PutDraft(ctx context.Context, d *client.CommandDraft) error
@@ -59,23 +63,23 @@ func (c *Console) hubPages() pages {
 		"GET /rules/compare.csv":                  c.compareCSV,
 		"GET /rules/edit":                         c.editPage,
 		"POST /rules/edit":                        c.editRules,
-		"GET /rules/edit/{number}":                c.editedPage,
-		"POST /rules/trials":                      c.tryRules,
+		"GET /rules/edit/{number}":                c.editResultPage,
+		"POST /rules/trials":                      c.startPublishedTrial,
 		"GET /rules/trials/{number}":              c.trialPage,
 		"GET /rules/trials/{number}/sheet.csv":    c.trialCSV,
-		"POST /rules/hits":                        c.askHits,
+		"POST /rules/hits":                        c.startHitCount,
 		"GET /rules/hits/{number}":                c.hitsPage,
 		"GET /rules/hits/{number}/sheet.csv":      c.hitsCSV,
 		"GET /rules/change":                       c.changePage,
 		"POST /rules/change":                      c.changeRules,
 		"GET /permits":                            c.permitsPage,
 		"GET /permits.csv":                        c.permitsCSV,
-		"POST /permits/ask":                       c.askPermit,
+		"POST /permits/ask":                       c.requestPermit,
 		"GET /permits/change":                     c.changePermitPage,
 		"POST /permits/change":                    c.changePermit,
 		"GET /institutions":                       c.institutionsPage,
 		"GET /institutions.csv":                   c.institutionsCSV,
-		"GET /institutions/new":                   c.newcomerPage,
+		"GET /institutions/new":                   c.admissionPage,
 		"POST /institutions/new":                  c.admitInstitution,
 		"GET /institutions/{reporter}":            c.institutionPage,
 		"GET /institutions/{reporter}/move":       c.movePage,

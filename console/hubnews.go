@@ -10,28 +10,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// silenceNews returns sentence fragments about nodes that are down now or were down at some point
+// outageNews returns sentence fragments about nodes that are down now or were down at some point
 // after since.
-func (v *visit) silenceNews(nodes []nodeView, since int64) (parts []newsPart) {
+func (v *visit) outageNews(nodes []nodeView, since int64) (parts []newsPart) {
 	add := func(format string, args ...any) {
 		parts = append(parts, newsPart{Text: fmt.Sprintf(format, args...), Link: v.link("network")})
 	}
-	if silentNow := silentNodes(nodes); len(silentNow) == 1 {
-		add(v.either("%s does not answer", "节点 %s无应答"), v.nodeText(namedNode{Name: silentNow[0].Name, Institution: silentNow[0].Institution}))
-	} else if len(silentNow) > 1 {
-		add(v.either("%s nodes do not answer", "%s 个节点无应答"), explain.Many(len(silentNow)))
+	if down := downNodes(nodes); len(down) == 1 {
+		add(v.either("%s does not answer", "节点 %s无应答"), v.formatNode(namedNode{Name: down[0].Name, Institution: down[0].Institution}))
+	} else if len(down) > 1 {
+		add(v.either("%s nodes do not answer", "%s 个节点无应答"), explain.Many(len(down)))
 	}
-	if answeringAgain, silentMS := v.console.outages.recoveredSince(since, nodes); len(answeringAgain) == 1 {
-		add(v.either("%s did not answer at %s", "节点 %s在 %s 无应答"), v.nodeText(namedNode{Name: answeringAgain[0].Name, Institution: answeringAgain[0].Institution}), formatClock(silentMS))
-	} else if len(answeringAgain) > 1 {
-		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.Many(len(answeringAgain)), formatClock(silentMS))
+	if recovered, lastDownMs := v.console.outages.recoveredSince(since, nodes); len(recovered) == 1 {
+		add(v.either("%s did not answer at %s", "节点 %s在 %s 无应答"), v.formatNode(namedNode{Name: recovered[0].Name, Institution: recovered[0].Institution}), formatClock(lastDownMs))
+	} else if len(recovered) > 1 {
+		add(v.either("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.Many(len(recovered)), formatClock(lastDownMs))
 	}
 	return parts
 }
 
 // startReadingLastDay starts reading the ledger entries of the last 24 hours in the background.
 func (c *Console) startReadingLastDay() func(time.Duration) (*newestEntries, int64) {
-	return c.lastDay.refresh(newestMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
+	return c.lastDayCache.refresh(newestMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		return (&auditHandlers{Console: c}).readNewest(ctx, 0), nil
@@ -48,16 +48,17 @@ func (v *visit) largeReportNews(lastDay *newestEntries) []newsPart {
 }
 
 // hubNews returns the headline of the hub's start page, which states whether the last 24 hours were
-// normal. It returns nil if any input is missing or still loading.
-func (v *visit) hubNews(page *todayView, yesterday *closedDay, lastDay *newestEntries) *newsLine {
+// normal. It returns nil if any input is missing or still loading. An institution "closes" a day by
+// reporting its final payment figures.
+func (v *visit) hubNews(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *newsLine {
 	now := v.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
 	if page.NodesAt == 0 { // the status is slow to arrive when a node is down
-		page.reading = page.reading || v.console.nodeStatus.isRefreshing()
+		page.isLoading = page.isLoading || v.console.nodeStatus.isRefreshing()
 		return nil
 	}
 	if lastDay == nil {
-		page.reading = true
+		page.isLoading = true
 		return nil
 	}
 	if page.Since > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Problem != nil {
@@ -67,11 +68,11 @@ func (v *visit) hubNews(page *todayView, yesterday *closedDay, lastDay *newestEn
 	if err != nil {
 		return nil
 	}
-	news, doubtfulCount, counts := &entryCounts{}, 0, v.console.todayCounter.waitForCounts(page.Since, 0)
+	categories, doubtfulCount, counts := &entryCounts{}, 0, v.console.todayCounter.waitForCounts(page.Since, 0)
 	for _, events := range [][]ledgerEvent{counts.refused, counts.undone, counts.rules} {
 		for _, e := range events {
 			if e.atMs >= since {
-				news.add(e.params.Kind().String(), e.refusal != risk.Accepted)
+				categories.add(e.params.Kind().String(), e.refusal != risk.Accepted)
 			}
 		}
 	}
@@ -80,18 +81,18 @@ func (v *visit) hubNews(page *todayView, yesterday *closedDay, lastDay *newestEn
 			doubtfulCount++
 		}
 	}
-	silent, otherNews := v.silenceNews(page.nodes, since), v.ruleNews(news)
-	if len(silent) == 0 { // past outages may be unknown, so claim only "now"
-		otherNews = slices.Insert(otherNews, 0, newsPart{Text: v.either("all nodes answer now", "目前所有节点均正常应答"), Link: v.link("network")})
+	outageParts, usualParts := v.outageNews(page.nodes, since), v.ruleNews(categories)
+	if len(outageParts) == 0 { // past outages may be unknown, so claim only "now"
+		usualParts = slices.Insert(usualParts, 0, newsPart{Text: v.either("all nodes answer now", "目前所有节点均正常应答"), Link: v.link("network")})
 	}
-	unusualNews := slices.Concat(silent, v.largeReportNews(lastDay),
-		v.countNews(doubtfulCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), v.unusualNews(news))
+	unusualParts := slices.Concat(outageParts, v.largeReportNews(lastDay),
+		v.countNews(doubtfulCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), v.unusualNews(categories))
 	if yesterday != nil && len(yesterday.institutions) > 0 {
 		if missing := v.institutionsNotClosed(yesterday.institutions, page.nodes); len(missing) == 1 {
-			otherNews = append(otherNews, newsPart{Text: fmt.Sprintf(v.either("%s has not closed yesterday yet", "%s尚未报送昨日交易"), v.spaceBeforeChinese(missing[0])), Link: v.link(yesterdaysMonthURL(now))})
+			usualParts = append(usualParts, newsPart{Text: fmt.Sprintf(v.either("%s has not closed yesterday yet", "%s尚未报送昨日交易"), v.spaceBeforeChinese(missing[0])), Link: v.link(yesterdaysMonthURL(now))})
 		} else {
-			otherNews = append(otherNews, v.countNews(len(missing), phrase{"%d institutions have not closed yesterday yet", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
+			usualParts = append(usualParts, v.countNews(len(missing), phrase{"%d institutions have not closed yesterday yet", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
 		}
 	}
-	return v.newNewsLine(v.either("The last 24 hours were as usual", "最近 24 小时运行正常"), v.either("Not as usual in the last 24 hours", "最近 24 小时有异常"), unusualNews, otherNews)
+	return v.newNewsLine(v.either("The last 24 hours were as usual", "最近 24 小时运行正常"), v.either("Not as usual in the last 24 hours", "最近 24 小时有异常"), unusualParts, usualParts)
 }

@@ -71,7 +71,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "brings rule set 1 back", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
-	shownHash := orderHash(t, bea.post(200, "rules/change", switchOffForm...))
+	shownHash := commandHash(t, bea.post(200, "rules/change", switchOffForm...))
 	changedForm := append(slices.Clone(switchOffForm[:len(switchOffForm)-1]), "3", "read", shownHash)
 	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing is signed yet", "off for 3h")
 	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")

@@ -23,7 +23,7 @@ import (
 
 const (
 	// maxDraftRows is how many unsigned drafts get their own row on the start page. The rest share
-	// one row.
+	// one row. A draft is a command that is still collecting signatures.
 	maxDraftRows = 2
 	// maxBarRows limits the rows of a bar chart.
 	maxBarRows = 8
@@ -34,17 +34,17 @@ const (
 	closedDaysMaxAge = 5 * time.Minute
 )
 
-// closedDay holds one day's payment count, summed over the institutions that have closed the day.
+// dayTotals holds one day's payment count, summed over the institutions that have closed the day.
 // An institution closes a day by reporting its final figures.
-type closedDay struct {
+type dayTotals struct {
 	payments     uint64
 	institutions []string // names of those institutions
 	readFailed   bool     // reading the figures failed
 }
 
 // startReadingYesterday starts reading yesterday's totals in the background.
-func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*closedDay, int64) {
-	return c.yesterday.refresh(closedDaysMaxAge, c.tasks.running.Go, func() (*closedDay, error) {
+func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*dayTotals, int64) {
+	return c.yesterdayCache.refresh(closedDaysMaxAge, c.tasks.running.Go, func() (*dayTotals, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		date := now.AddDate(0, 0, -1).Format(time.DateOnly)
@@ -56,9 +56,9 @@ func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*clo
 			c.keysMu.RUnlock()
 		}
 		if err != nil {
-			return &closedDay{readFailed: true}, nil //nolint:nilerr // the page leaves the figure out
+			return &dayTotals{readFailed: true}, nil //nolint:nilerr // the page leaves the figure out
 		}
-		sum := &closedDay{}
+		sum := &dayTotals{}
 		for _, day := range days {
 			sum.institutions = append(sum.institutions, day.Institution)
 			for _, f := range day.Figures {
@@ -71,14 +71,14 @@ func (c *Console) startReadingYesterday(now time.Time) func(time.Duration) (*clo
 
 // hubTasks holds the hub's tasks that do not come from the inbox.
 type hubTasks struct {
-	silent     []nodeView // nodes that do not answer
+	downNodes  []nodeView // nodes that do not answer
 	drafts     []draftRow // the first few drafts awaiting a signature
 	draftCount int        // total number of drafts awaiting a signature
 }
 
-func (t *hubTasks) count() int { return len(t.silent) + t.draftCount }
+func (t *hubTasks) count() int { return len(t.downNodes) + t.draftCount }
 
-func silentNodes(nodes []nodeView) []nodeView {
+func downNodes(nodes []nodeView) []nodeView {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n nodeView) bool { return !n.Down })
 }
 
@@ -92,8 +92,8 @@ func (c *Console) startReadingNodes(maxAge time.Duration) func(time.Duration) (*
 	})
 }
 
-// addPendingDrafts adds the drafts awaiting a signature to tasks. A profile without a signing key has
-// none.
+// addPendingDrafts adds the drafts awaiting a signature to tasks. A profile without a signing key
+// has none.
 func (c *Console) addPendingDrafts(v *visit, tasks *hubTasks) {
 	if drafts, page, err := c.readDrafts(v, maxDraftRows); err == nil {
 		tasks.drafts, tasks.draftCount = drafts, page.totalRows
@@ -105,16 +105,16 @@ const restartPeriod = 2 * time.Minute
 
 // hubRows returns the start page rows for tasks.
 func (v *visit) hubRows(tasks *hubTasks) (rows []waitingRow) {
-	if silent := tasks.silent; len(silent) > 0 {
-		row := todo{Kind: v.either("Node", "节点"), Due: v.either("now", "立即"), Link: v.link("network"), Do: v.withCount(lookButton, 0), Details: []string{silent[0].Name, v.either("Call its operator", "请联系其运维")}}
-		if since := silent[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 if only just noticed
+	if down := tasks.downNodes; len(down) > 0 {
+		row := todo{Kind: v.either("Node", "节点"), Due: v.either("now", "立即"), Link: v.link("network"), Do: v.withCount(lookButton, 0), Details: []string{down[0].Name, v.either("Call its operator", "请联系其运维")}}
+		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 if only just noticed
 			row.Details[1] = v.either("It may be restarting", "可能正在重启")
 		}
-		if since := v.silentText(&silent[0]); since != "" {
+		if since := v.downSinceText(&down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
-		if row.Text = fmt.Sprintf(v.either("The node of %s does not answer", "%s的节点无应答"), silent[0].Institution); len(silent) > 1 {
-			row.Text = fmt.Sprintf(v.either("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.Many(len(silent)), silent[0].Institution)
+		if row.Text = fmt.Sprintf(v.either("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
+			row.Text = fmt.Sprintf(v.either("%s nodes do not answer, the first one of %s", "%s 个节点无应答，首个属于%s"), explain.Many(len(down)), down[0].Institution)
 		}
 		rows = append(rows, waitingRow{todo: row})
 	}
@@ -145,10 +145,10 @@ func capitalize(text string) string {
 
 // hubFigures returns the key figures of the hub's start page. The payment count includes only
 // institutions that have closed the day.
-func (v *visit) hubFigures(page *todayView, yesterday *closedDay) []stat {
+func (v *visit) hubFigures(page *todayView, yesterday *dayTotals) []stat {
 	payments := stat{Label: v.either("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: v.either("no institution has closed the day yet", "尚无机构报送")}
 	if yesterday == nil {
-		payments.Note, page.reading = v.either("being read", "正在读取"), true
+		payments.Note, page.isLoading = v.either("being read", "正在读取"), true
 	} else if len(yesterday.institutions) > 0 {
 		payments.Number, payments.Note = explain.Many(yesterday.payments), v.closingSummary(yesterday.institutions, page.nodes)
 		payments.Link = v.link(yesterdaysMonthURL(v.now()))
@@ -176,7 +176,8 @@ func yesterdaysMonthURL(now time.Time) string {
 // maxNamedInstitutions limits how many institutions a note lists by name.
 const maxNamedInstitutions = 2
 
-// institutionsNotClosed returns the other institutions that run a node and have not closed the day yet.
+// institutionsNotClosed returns the other institutions that run a node and have not closed the day
+// yet.
 func (v *visit) institutionsNotClosed(closed []string, nodes []nodeView) (missing []string) {
 	for _, n := range nodes {
 		if n.Institution != v.console.node.Profile().Institution && !slices.Contains(closed, n.Institution) && !slices.Contains(missing, n.Institution) {

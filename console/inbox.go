@@ -185,8 +185,8 @@ func entryURL(e *apiv1.InboxEntry) string {
 	return ""
 }
 
-// inboxEntries returns the entries, the last changed first. Unless all is true, it leaves out settled
-// entries.
+// inboxEntries returns the entries, the last changed first. Unless all is true, it leaves out
+// settled entries.
 func (c *Console) inboxEntries(ctx context.Context, all bool) (list []*apiv1.InboxEntry, err error) {
 	states := []string{"new", "taken"}
 	if all {
@@ -268,8 +268,8 @@ func (c *Console) watchCustomers(v *visit) error {
 	return c.showInbox(v, http.StatusOK, &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)})
 }
 
-// readCustomers reads the customers from the form. It leaves out lines that cannot be read only if the
-// person has ticked that, because an incomplete list would look complete.
+// readCustomers reads the customers from the form. It leaves out lines that cannot be read only if
+// the person has ticked that, because an incomplete list would look complete.
 func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.Named, []*apiv1.AskedToken, error) {
 	var faults []string
 	named, tokens, err := c.node.NameSubjects(v.Context(), kind, strings.NewReader(v.PostForm.Get("values")), func(line int, err error) {

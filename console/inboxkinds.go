@@ -83,7 +83,7 @@ func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
 	var tasks hubTasks
 	c.addPendingDrafts(v, &tasks)
 	status, _ := nodes(todayWait)
-	tasks.silent = silentNodes(newNodeViews(status.GetRows(), v.now()))
-	c.outages.annotate(tasks.silent)
+	tasks.downNodes = downNodes(newNodeViews(status.GetRows(), v.now()))
+	c.outages.annotate(tasks.downNodes)
 	return mostUrgentRows(v.hubRows(&tasks)), tasks.count()
 }

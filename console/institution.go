@@ -112,9 +112,9 @@ func (c *Console) precisionText(v *visit, institution *apiv1.Institution) (strin
 		explain.Many(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
-// conformanceReportPath returns the path of an institution's conformance report, which shows that its node
-// answers checks correctly. The report's hash is recorded in the ledger. Callers verify that
-// reporter is a known id before they touch the file, which rules out path traversal.
+// conformanceReportPath returns the path of an institution's conformance report, which shows that
+// its node answers checks correctly. The report's hash is recorded in the ledger. Callers verify
+// that reporter is a known id before they touch the file, which rules out path traversal.
 func (c *Console) conformanceReportPath(reporter string) string {
 	return filepath.Join(filepath.Dir(c.openingsPath), "conformance-"+reporter+".json")
 }
@@ -170,9 +170,9 @@ func (c *Console) conformanceProof(v *visit, reporter string) (proof risk.Hash, 
 	return proof, err
 }
 
-// commonHead returns the latest ledger size and root hash on which the institution's node and the
-// hub agree.
-func (c *Console) commonHead(v *visit, reporter string) (risk.Head, error) {
+// commonLedgerHead returns the latest ledger size and root hash on which the institution's node and
+// the hub agree.
+func (c *Console) commonLedgerHead(v *visit, reporter string) (risk.Head, error) {
 	node, err := c.findInstitutionNode(v, reporter)
 	if err != nil {
 		return risk.Head{}, err
@@ -195,27 +195,27 @@ func (c *Console) commonHead(v *visit, reporter string) (risk.Head, error) {
 }
 
 func (c *Console) movePage(v *visit) error {
-	order, err := c.moveOrder(v, v.URL.Query())
+	cmd, err := c.buildMoveCommand(v, v.URL.Query())
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return v.showOrder(order)
+	return v.showHubCommand(cmd)
 }
 
 func (c *Console) moveInstitution(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	order, err := c.moveOrder(v, v.PostForm)
+	cmd, err := c.buildMoveCommand(v, v.PostForm)
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return c.signOrder(v, order)
+	return c.signHubCommand(v, cmd)
 }
 
-// moveOrder builds the command that moves an institution to the requested stage, including any
-// proofs that the stage requires.
-func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
+// buildMoveCommand builds the command that moves an institution to the requested stage, including
+// any proofs that the stage requires.
+func (c *Console) buildMoveCommand(v *visit, values url.Values) (*hubCommand, error) {
 	reporter, err := risk.ParseID(v.PathValue("reporter"))
 	if err != nil {
 		return nil, errNoPage
@@ -225,7 +225,7 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 		return nil, errNoPage
 	}
 	sharedURL := "institutions/" + reporter.String()
-	order := &hubOrder{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.Quorate() || values.Get("quorate") != "",
+	cmd := &hubCommand{Title: "Move an institution", action: sharedURL + "/move", resultURL: sharedURL, params: params, needsQuorum: params.To.Quorate() || values.Get("quorate") != "",
 		hidden: []field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
 		fields: []field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
 	institution, err := c.node.FindInstitution(v.Context(), reporter.String())
@@ -234,12 +234,12 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 	}
 	// Ending a suspension restores the previous stage and needs no new proof.
 	if institution.Stage == risk.StageSuspended.String() && params.To != risk.StageExited {
-		order.needsQuorum = true
-		return order, nil
+		cmd.needsQuorum = true
+		return cmd, nil
 	}
 	switch params.To {
 	case risk.StageSuspended:
-		order.notes, err = c.openProductWarnings(v, reporter.String())
+		cmd.notes, err = c.openProductWarnings(v, reporter.String())
 	case risk.StageShadow:
 		params.Proof, err = c.conformanceProof(v, reporter.String())
 	case risk.StageSigned:
@@ -250,12 +250,12 @@ func (c *Console) moveOrder(v *visit, values url.Values) (*hubOrder, error) {
 		if params.Purposes, err = client.ParsePurposes(purposes); err != nil {
 			return nil, fmt.Errorf("purposes: %w", err)
 		}
-		order.addPurposeFields(purposes)
+		cmd.addPurposeFields(purposes)
 		var head risk.Head
-		head, err = c.commonHead(v, reporter.String())
+		head, err = c.commonLedgerHead(v, reporter.String())
 		params.Size, params.Root = head.Size, head.Root
 	}
-	return order, err
+	return cmd, err
 }
 
 // handleConformance either saves an uploaded conformance report or runs the test against the

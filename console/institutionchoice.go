@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// maxDropdownSize is the most institutions that a form offers in a drop-down list. Beyond that, the form
-// has a text input with autocompletion.
+// maxDropdownSize is the most institutions that a form offers in a drop-down list. Beyond that, the
+// form has a text input with autocompletion.
 const maxDropdownSize = 20
 
 // institutionChoice is an institution that the user can select in a form.
@@ -61,13 +61,13 @@ func (v *visit) addAliases(choices []institutionChoice) {
 	}
 }
 
-// resolveInstitution resolves the user's input to the Value of one institution. An unambiguous part of a
-// name is enough. Errors start with fieldName.
-func resolveInstitution(fieldName string, choices []institutionChoice, typed string) (string, error) {
+// resolveInstitution resolves the user's input to the Value of one institution. An unambiguous part
+// of a name is enough. Errors start with fieldName.
+func resolveInstitution(fieldName string, choices []institutionChoice, input string) (string, error) {
 	if len(choices) <= maxDropdownSize { // a drop-down list submits the exact value
-		return typed, nil
+		return input, nil
 	}
-	if typed = strings.TrimSpace(typed); typed == "" {
+	if input = strings.TrimSpace(input); input == "" {
 		return "", nil
 	}
 	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) } // Chinese input methods produce full-width letters
@@ -75,11 +75,11 @@ func resolveInstitution(fieldName string, choices []institutionChoice, typed str
 	for _, institution := range choices {
 		names := append(strings.Split(normalize(institution.Other), nameSeparator), normalize(institution.Name))
 		switch {
-		case institution.Value == typed:
-			return typed, nil
-		case slices.Contains(names, normalize(typed)):
+		case institution.Value == input:
+			return input, nil
+		case slices.Contains(names, normalize(input)):
 			fullMatches = append(fullMatches, institution)
-		case slices.ContainsFunc(names, func(n string) bool { return strings.Contains(n, normalize(typed)) }):
+		case slices.ContainsFunc(names, func(n string) bool { return strings.Contains(n, normalize(input)) }):
 			partialMatches = append(partialMatches, institution)
 		}
 	}
@@ -89,11 +89,11 @@ func resolveInstitution(fieldName string, choices []institutionChoice, typed str
 	}
 	switch len(matches) {
 	case 0:
-		return "", newPageError("没有名称包含“%[2]s”的机构，请重新输入，并从提示中选择", "%s: no institution has %q in its name; type another part of the name, and choose one that is suggested", fieldName, typed)
+		return "", newPageError("没有名称包含“%[2]s”的机构，请重新输入，并从提示中选择", "%s: no institution has %q in its name; type another part of the name, and choose one that is suggested", fieldName, input)
 	case 1:
 		return matches[0].Value, nil
 	}
-	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; say which one, such as %q or %q", fieldName, len(matches), typed, matches[0].Name, matches[1].Name)
+	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; say which one, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
 }
 
 // partners returns the institutions with which this one can exchange holds and warnings. The list
@@ -149,9 +149,10 @@ func (v *visit) resolvePartner(form url.Values) error {
 }
 
 // reporterChoices returns a choice for each reporter id. If an institution's name differs in the
-// other language, that name becomes an alias.
+// other language, that name becomes an alias. A reporter id is the pseudonym under which an
+// institution reports.
 func (v *visit) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
-	otherLanguageNames, err := v.console.loadNames(&visit{Request: v.Request, console: v.console, locale: v.other()})
+	otherLanguageNames, err := v.console.loadNames(&visit{Request: v.Request, console: v.console, locale: v.otherLanguage()})
 	var choices []institutionChoice
 	for reporter, name := range reporterNames {
 		institution := institutionChoice{Value: reporter, Name: name}

@@ -31,6 +31,8 @@ type stageView struct {
 	Rows         []institutionRow // only the rows on the current page
 }
 
+// institutionRow is one institution in the list. Its name comes from openings.txt, which maps
+// pseudonymous reporter ids to names.
 type institutionRow struct {
 	*apiv1.Institution
 	Name    string

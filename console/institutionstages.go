@@ -8,8 +8,8 @@ type stageStep struct {
 	Now, Next bool // the current stage; a future stage
 }
 
-// admissionSteps returns the admission steps and marks the current one. It returns nil for stages that
-// come after going live, such as suspended.
+// admissionSteps returns the admission steps and marks the current one. It returns nil for stages
+// that come after going live, such as suspended.
 func (l locale) admissionSteps(current risk.Stage) (steps []stageStep) {
 	if current > risk.StageLive {
 		return nil

@@ -66,8 +66,8 @@ func largeNetworkNode(t *testing.T) *fakeNode {
 	return node
 }
 
-// startLargeNetworkConsole returns a console for the role in a large network. The hub and the auditor know
-// all institutions' names.
+// startLargeNetworkConsole returns a console for the role in a large network. The hub and the
+// auditor know all institutions' names.
 func startLargeNetworkConsole(t *testing.T, role string, changes ...func(*fakeNode)) *console.Console {
 	t.Helper()
 	node, dir := withRole(t, largeNetworkNode(t), role), t.TempDir()

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxScannedPerPage and maxScannedPerCSV limit how many ledger entries are scanned for one page and for one CSV
-// file.
+// maxScannedPerPage and maxScannedPerCSV limit how many ledger entries are scanned for one page and
+// for one CSV file.
 const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
@@ -245,8 +245,8 @@ func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified 
 // startCountingDays starts counting the entries of the last 30 days in the background. It returns
 // the start of the first day.
 func (h *auditHandlers) startCountingDays() (since int64) {
-	since = startOfDay(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli()
-	h.days.startReading(h.tasks.context, h.tasks.running.Go, since, h.newLeafReader)
+	since = startOfDay(wallclock.Now()).AddDate(0, 0, 1-activityDays).UnixMilli()
+	h.dailyCounter.startReading(h.tasks.context, h.tasks.running.Go, since, h.newLeafReader)
 	return since
 }
 
@@ -254,20 +254,20 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 // isComplete is false while counting is still under way. The rows matter more than the chart, so it
 // does not wait for the first count of a long ledger.
 func (h *auditHandlers) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
-	today, counts := startOfDay(wallclock.Now()), h.days.waitForCounts(since, 0)
+	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
 	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {
-		counts = h.days.waitForCounts(since, briefWait)
+		counts = h.dailyCounter.waitForCounts(since, pageWait)
 	}
 	result = &chart{Label: v.either("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, Scale: true}
-	for i := range shownDays {
-		day := today.AddDate(0, 0, i-shownDays+1)
+	for i := range activityDays {
+		day := today.AddDate(0, 0, i-activityDays+1)
 		dayCount := counts.days[day.UnixMilli()]
 		label := ""
 		if i%7 == 0 {
 			label = day.Format(v.either("2 Jan", "1/2"))
 		}
 		result.Columns = append(result.Columns, column{Below: label, Title: fmt.Sprintf(v.either("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), v.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
-			Parts: []part{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
+			Parts: []columnPart{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
 	}
 	return result, counts.hasOldest && counts.hasNewest || counts.err != nil
 }
@@ -436,7 +436,7 @@ func (h *auditHandlers) nodeName(v *visit, ledger auditLedger, id risk.ID) strin
 	nodes, _ := ledger.Nodes(v.Context()) // on error, fall back to the id
 	for _, n := range nodes {
 		if n.Id == id.String() {
-			return v.nodeText(namedNode{Name: n.Name, Institution: n.Institution})
+			return v.formatNode(namedNode{Name: n.Name, Institution: n.Institution})
 		}
 	}
 	return id.String()

@@ -17,7 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listingView is the detail page of one listing.
+// listingView is the detail page of one listing. A listing is an entry on the shared blacklist
+// about one subject, such as a merchant.
 type listingView struct {
 	listingRow
 	Why           string  // reason for the last change of state
@@ -37,7 +38,7 @@ type listingView struct {
 func (c *Console) listingFromURL(v *visit) (*apiv1.Listing, error) {
 	s, err := parseSubject(v.URL.Query().Get("subject"))
 	if err != nil || s == nil {
-		return nil, errSubject
+		return nil, errInvalidSubject
 	}
 	listings, err := c.node.ListingsOf(v.Context(), s.Kind, s.Tokens)
 	if err != nil {
@@ -281,8 +282,8 @@ func (c *Console) liftListing(v *visit) error {
 	return v.redirect(pageURL("listings/"+v.PathValue("id"), pageQuery))
 }
 
-// withListing calls act with the listing identified by the request URL and a sender that signs with the
-// user's profile.
+// withListing calls act with the listing identified by the request URL and a sender that signs with
+// the user's profile.
 func (c *Console) withListing(v *visit, act func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
 	listing, err := c.listingFromURL(v)
 	if err != nil {

@@ -18,14 +18,15 @@ import (
 )
 
 const (
-	// briefWait is how long a page waits for slow data such as listings. Nodes have no index of
+	// pageWait is how long a page waits for slow data such as listings. Nodes have no index of
 	// listings by institution, so a search may scan millions of keys between two matches.
-	briefWait = 150 * time.Millisecond
+	pageWait = 150 * time.Millisecond
 	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
 	endingSoonPeriod = 7 * 24 * time.Hour
 )
 
-// listingsView is the page of the listings that an institution has reported.
+// listingsView is the page of the listings that an institution has reported. A listing is an entry
+// on the shared blacklist.
 type listingsView struct {
 	Views        []viewLink
 	Filter       []field
@@ -145,7 +146,7 @@ func (c *Console) listingFilter(v *visit) (*apiv1.FindListingsRequest, []field, 
 	return request, form, nil
 }
 
-var errTimeIsUp = errors.New("looked for long enough")
+var errTimeBudgetExceeded = errors.New("looked for long enough")
 
 // findListings searches for about maxTime, but always waits for the node's first response. next is
 // the cursor for continuing the search, and scanned is the number of records examined.
@@ -157,12 +158,12 @@ func (c *Console) findListings(v *visit, request *apiv1.FindListingsRequest, max
 		listings, next, scanned = append(listings, page.Listings...), page.Next, scanned+int(page.Read)
 		timeLeft := maxTime - time.Since(start)
 		if next != "" && timeLeft <= 0 {
-			return errTimeIsUp
+			return errTimeBudgetExceeded
 		}
-		time.AfterFunc(timeLeft, func() { cancel(errTimeIsUp) }) // the next search repeats the cancelled request
+		time.AfterFunc(timeLeft, func() { cancel(errTimeBudgetExceeded) }) // the next search repeats the cancelled request
 		return nil
 	})
-	if errors.Is(err, errTimeIsUp) || next != "" && errors.Is(context.Cause(ctx), errTimeIsUp) {
+	if errors.Is(err, errTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), errTimeBudgetExceeded) {
 		err = nil
 	}
 	sortByExpiry(listings)
@@ -191,7 +192,7 @@ func (c *Console) listingsPage(v *visit) error {
 		request.Limit = rowsPerPage
 		var listings []*apiv1.Listing
 		var next string
-		listings, next, page.Read, err = c.findListings(v, request, briefWait-time.Since(start))
+		listings, next, page.Read, err = c.findListings(v, request, pageWait-time.Since(start))
 		for _, l := range listings {
 			page.Rows = append(page.Rows, c.listingRow(v, l, nil))
 		}
@@ -229,7 +230,7 @@ func (c *Console) otherReporter(v *visit, request *apiv1.FindListingsRequest) st
 // expiry filter. It returns "" if there are none.
 func (c *Console) countCurrent(v *visit, request *apiv1.FindListingsRequest) string {
 	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentStates, Limit: maxCSVRows}
-	listings, next, _, err := c.findListings(v, allRequest, briefWait)
+	listings, next, _, err := c.findListings(v, allRequest, pageWait)
 	if err != nil || len(listings) == 0 {
 		return ""
 	}
@@ -306,7 +307,7 @@ func (c *Console) searchListings(v *visit) error {
 }
 
 // listingsCSV exports the listings of one identifier, or those matching the filter. A filter
-// search stops after briefWait, so the file may be incomplete.
+// search stops after pageWait, so the file may be incomplete.
 func (c *Console) listingsCSV(v *visit) error {
 	if text := v.URL.Query().Get("subject"); text != "" {
 		s, err := parseSubject(text)
@@ -324,7 +325,7 @@ func (c *Console) listingsCSV(v *visit) error {
 		return err
 	}
 	request.Limit = maxCSVRows
-	listings, next, readCount, err := c.findListings(v, request, briefWait)
+	listings, next, readCount, err := c.findListings(v, request, pageWait)
 	if err != nil {
 		return err
 	}

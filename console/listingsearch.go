@@ -38,7 +38,7 @@ func (c *Console) startListingSearch(v *visit) error {
 		sortByExpiry(result.listings)
 		return result, err
 	})
-	c.tasks.get(number).wait(briefWait)
+	c.tasks.get(number).wait(pageWait)
 	return v.redirect("found/" + strconv.Itoa(number))
 }
 
@@ -56,19 +56,19 @@ func (c *Console) searchResult(v *visit) (*listingSearch, *task, error) {
 	number, err := strconv.Atoi(v.PathValue("number"))
 	t := c.tasks.get(number)
 	if err != nil || t == nil {
-		return nil, nil, errForgottenSearch
+		return nil, nil, errListingSearchExpired
 	}
 	if !t.hasEnded() {
 		return nil, t, nil
 	}
 	result, ok := t.result.(*listingSearch)
 	if !ok {
-		return nil, nil, errForgottenSearch
+		return nil, nil, errListingSearchExpired
 	}
 	return result, t, t.err
 }
 
-var errForgottenSearch = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: this console no longer has this search; start it again under Our listings")
+var errListingSearchExpired = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: this console no longer has this search; start it again under Our listings")
 
 func (c *Console) searchResultPage(v *visit) error {
 	result, t, err := c.searchResult(v)

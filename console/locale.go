@@ -24,14 +24,14 @@ func parseLocale(acceptLanguage string) locale {
 	return locale{chinese: index == 1}
 }
 
-func (l locale) tag() string {
+func (l locale) languageTag() string {
 	if l.chinese {
 		return "zh-CN"
 	}
 	return "en"
 }
 
-func (l locale) other() locale { return locale{!l.chinese} }
+func (l locale) otherLanguage() locale { return locale{!l.chinese} }
 
 // translate looks up an English text in the catalogue and returns it in the page's language,
 // formatted with args.
@@ -121,7 +121,7 @@ func (l locale) template(name string) *template.Template {
 }
 
 func (l locale) parseTemplate(name string) *template.Template {
-	functions := template.FuncMap{"t": l.translate, "word": l.word, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.either, "ago": l.ago, "agoOf": l.agoFromRFC3339, "due": l.due, "until": l.until, "short": l.shortTime, "numbers": l.entryNumbers, "silent": func(n nodeView) string { return l.silentText(&n) }, "money": l.money, "hasIt": l.takenByText,
+	functions := template.FuncMap{"t": l.translate, "word": l.word, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "either": l.either, "ago": l.ago, "agoOf": l.agoFromRFC3339, "due": l.due, "until": l.until, "short": l.shortTime, "numbers": l.entryNumbers, "silent": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.money, "hasIt": l.takenByText,
 		"shape": func(icon string) string { return icons[icon] }}
 	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
 }

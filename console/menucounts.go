@@ -72,8 +72,8 @@ func (c *Console) countTasks(entries []*apiv1.InboxEntry, extraTasks int) map[st
 	return counts
 }
 
-// menuNumbers returns the counts formatted for the menu.
-func (c *Console) menuNumbers(ctx context.Context) map[string]string {
+// menuBadges returns the counts formatted for the menu.
+func (c *Console) menuBadges(ctx context.Context) map[string]string {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" { // auditors, for example, have no inbox
 		return nil
 	}
@@ -82,7 +82,7 @@ func (c *Console) menuNumbers(ctx context.Context) map[string]string {
 		ctx, cancel := context.WithTimeout(ctx, countsMaxWait)
 		defer cancel()
 		if entries, err := c.inboxEntries(ctx, false); err == nil { // on error, keep the cached counts
-			counts = c.countTasks(entries, c.otherTasks(ctx))
+			counts = c.countTasks(entries, c.countNonInboxTasks(ctx))
 		}
 	}
 	texts := map[string]string{}
@@ -94,11 +94,11 @@ func (c *Console) menuNumbers(ctx context.Context) map[string]string {
 	return texts
 }
 
-// otherTasks returns the number of tasks that are not in the inbox. Only the hub has any.
-func (c *Console) otherTasks(ctx context.Context) int {
+// countNonInboxTasks returns the number of tasks that are not in the inbox. Only the hub has any.
+func (c *Console) countNonInboxTasks(ctx context.Context) int {
 	if c.role != roleHub {
 		return 0
 	}
 	drafts, _ := c.node.Drafts(ctx) // without a signing key, there are no drafts to sign
-	return len(drafts) + len(silentNodes(newNodeViews(c.nodeStatus.value().GetRows(), wallclock.Now())))
+	return len(drafts) + len(downNodes(newNodeViews(c.nodeStatus.value().GetRows(), wallclock.Now())))
 }

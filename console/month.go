@@ -22,7 +22,7 @@ import (
 // for much older days.
 const maxOfferedMonths = 24
 
-var errNoFigureKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
+var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: names no sealing key, and closed days are sealed; make one on the page Complaints, or with the command `risknet key seal`")
 
 var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: its days are sealed, and your keys open none of them; name older keys in the profile, or ask the institutions to seal the days again with the command `risknet report close --correct`")
 
@@ -37,8 +37,8 @@ type monthView struct {
 	Fault   *errorView
 }
 
-// readSelectedMonth returns the figures of the month in the URL. The default is the latest month for
-// which any institution has submitted figures or, failing that, last month.
+// readSelectedMonth returns the figures of the month in the URL. The default is the latest month
+// for which any institution has submitted figures or, failing that, last month.
 func (c *Console) readSelectedMonth(v *visit) (*figures.Month, error) {
 	if month := v.URL.Query().Get("month"); month != "" {
 		return c.readMonth(v, month)
@@ -86,8 +86,8 @@ func (c *Console) readMonth(v *visit, month string) (*figures.Month, error) {
 		err = client.AddMembersWithoutDays(v.Context(), c.node, m, openings, wallclock.Now())
 	}
 	if err != nil && len(c.node.Profile().SealingKeys) == 0 {
-		if _, fromNode := errors.AsType[*client.CallError](err); !fromNode {
-			return nil, errNoFigureKey
+		if _, isCallError := errors.AsType[*client.CallError](err); !isCallError {
+			return nil, errNoDecryptionKey
 		}
 	}
 	return m, err
@@ -141,7 +141,7 @@ func (c *Console) monthPage(v *visit) error {
 		}
 		lang := v.figuresLanguage()
 		if m.Closed > 0 {
-			counts, countedMS := c.startNetworkCounts(m.Name)(startWait)
+			counts, countedMS := c.startNetworkCounts(m.Name)(startPageWait)
 			m.Known, page.Reading = counts, countedMS == 0
 		}
 		if m.Sealed() {
@@ -182,8 +182,8 @@ func (c *Console) monthWorkbook(v *visit) error {
 	return nil
 }
 
-// monthPrintPage serves the page that `risknet report month --out` writes. That page has inline CSS,
-// which the console's Content-Security-Policy forbids. This response therefore allows that one
+// monthPrintPage serves the page that `risknet report month --out` writes. That page has inline
+// CSS, which the console's Content-Security-Policy forbids. This response therefore allows that one
 // style sheet by its hash.
 func (c *Console) monthPrintPage(v *visit) error {
 	m, err := c.readMonthWithCounts(v)

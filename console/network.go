@@ -109,7 +109,7 @@ func (c *Console) networkPage(v *visit) error {
 func (l locale) nodeNotices(n *nodeView) (notices []string) {
 	if n.Down {
 		text := l.translate("%s (%s) does not answer.", n.Name, n.Institution)
-		if since := l.silentText(n); since != "" {
+		if since := l.downSinceText(n); since != "" {
 			text = strings.TrimRight(text, ".。") + l.either(", "+since+".", "（"+since+"）。")
 		}
 		return []string{text}

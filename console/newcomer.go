@@ -10,24 +10,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newcomerView holds the forms for admitting an institution.
-type newcomerView struct {
+// admissionView holds the forms for admitting an institution.
+type admissionView struct {
 	Name    string
 	Role    field
 	Missing int // further signatures needed to admit it at once
-	Keys    []nextSigner
+	Keys    []cosignerChoice
 	Fault   *errorView
 }
 
-func (c *Console) newcomerPage(v *visit) error { return c.showNewcomer(v, nil) }
+func (c *Console) admissionPage(v *visit) error { return c.showAdmission(v, nil) }
 
-func (c *Console) showNewcomer(v *visit, formErr error) error {
+func (c *Console) showAdmission(v *visit, formErr error) error {
 	author, err := c.node.Author(v.Context())
 	if err != nil {
 		return err
 	}
-	cosignerKeys, _ := c.findCosignerSet(v, author) // submitOrder reports this error if it matters
-	page := &newcomerView{Name: v.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: v.explainError(formErr),
+	cosignerKeys, _ := c.findCosignerSet(v, author) // submitHubCommand reports this error if it matters
+	page := &admissionView{Name: v.PostForm.Get("name"), Missing: max(0, cosignerKeys.missingCount), Keys: cosignerKeys.choices(), Fault: v.explainError(formErr),
 		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Words: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
 	status := http.StatusOK
 	if formErr != nil {
@@ -50,17 +50,17 @@ func (c *Console) admitInstitution(v *visit) error {
 	case v.PostForm.Get("do") == "send":
 		err = c.sendApplication(v, name, text)
 	default:
-		err = c.draftOrAdmit(v, name, fileName, text)
+		err = c.writeApplicationOrAdmit(v, name, fileName, text)
 	}
 	if err != nil {
-		return c.showNewcomer(v, err)
+		return c.showAdmission(v, err)
 	}
 	return nil
 }
 
-// draftOrAdmit serves an application file for the applicant to sign. If the user chose "admit", it
-// instead admits the institution at once, skipping the admission stages.
-func (c *Console) draftOrAdmit(v *visit, name, fileName string, text []byte) error {
+// writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
+// "admit", it instead admits the institution at once, skipping the admission stages.
+func (c *Console) writeApplicationOrAdmit(v *visit, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {
 		return fmt.Errorf("file: %w", err)
@@ -71,7 +71,7 @@ func (c *Console) draftOrAdmit(v *visit, name, fileName string, text []byte) err
 	}
 	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
 	if v.PostForm.Get("do") == "admit" {
-		return c.submitOrder(v, &hubOrder{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
+		return c.submitHubCommand(v, &hubCommand{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
 			opening, _, err := client.Admit(v.Context(), author, admission)
 			if _, isDraft := errors.AsType[*client.DraftedError](err); err != nil && !isDraft {
 				return err

@@ -32,9 +32,9 @@ func (v *visit) author() (*client.Author, error) {
 	return author, err
 }
 
-// hubOrder is a command by the hub that affects the whole network. The user reviews its effects on
-// a page before signing, and a second signer sees the same description.
-type hubOrder struct {
+// hubCommand is a command by the hub that affects the whole network. The user reviews its effects
+// on a page before signing, and a second signer sees the same description.
+type hubCommand struct {
 	params      risk.Params
 	needsQuorum bool               // several keys of the hub must sign
 	trial       *client.DraftTrial // this console's trial of the rule set, or nil
@@ -50,26 +50,26 @@ type hubOrder struct {
 
 // valuesHash returns a hash of the values and notes shown. The form posts it back, so that nothing
 // is signed if a value was edited after the page was rendered.
-func (o *hubOrder) valuesHash() string {
+func (cmd *hubCommand) valuesHash() string {
 	hash := sha256.New()
-	for _, f := range o.hidden {
+	for _, f := range cmd.hidden {
 		if f.Name != "quorate" {
 			fmt.Fprintf(hash, "%q=%q\n", f.Name, f.Value)
 		}
 	}
-	fmt.Fprintf(hash, "%q", o.notes)
+	fmt.Fprintf(hash, "%q", cmd.notes)
 	return hex.EncodeToString(hash.Sum(nil))
 }
 
-// url returns the URL of the page that shows the order.
-func (o *hubOrder) url() string {
+// url returns the URL of the page that shows the command.
+func (cmd *hubCommand) url() string {
 	values := url.Values{}
-	for _, f := range o.hidden {
+	for _, f := range cmd.hidden {
 		if f.Name != "active" && f.Name != "quorate" {
 			values.Add(f.Name, f.Value)
 		}
 	}
-	return pageURL(o.action, values)
+	return pageURL(cmd.action, values)
 }
 
 var errFieldsChanged = errors.New("fields: were changed, so nothing is signed yet; read what the command does now, and sign then")
@@ -121,7 +121,7 @@ func (c *Console) explainer(v *visit, subjects ...*explain.Subject) (*explain.Ex
 	return explain.New(v.Context(), c.node, openings, subjects...)
 }
 
-type orderView struct {
+type hubCommandView struct {
 	Deed   effectView // Head is empty until the user has filled in the fields
 	Action string
 	Read   string  // see valuesHash
@@ -130,55 +130,55 @@ type orderView struct {
 	// Missing is the number of further signatures needed. Keys lists the candidates for them, and
 	// is empty if every key must sign.
 	Missing int
-	Keys    []nextSigner
+	Keys    []cosignerChoice
 	Fault   *errorView
 }
 
-func (v *visit) showOrder(order *hubOrder) error {
+func (v *visit) showHubCommand(cmd *hubCommand) error {
 	c := v.console
-	page := orderView{Action: order.action, Read: order.valuesHash(), Fields: order.fields, Fault: v.explainError(order.err)}
-	if order.params != nil {
+	page := hubCommandView{Action: cmd.action, Read: cmd.valuesHash(), Fields: cmd.fields, Fault: v.explainError(cmd.err)}
+	if cmd.params != nil {
 		explainer, err := c.explainer(v)
 		if err != nil {
 			return err
 		}
-		effect, err := explainer.Command(v.Context(), &risk.Command{Params: order.params}, nil)
+		effect, err := explainer.Command(v.Context(), &risk.Command{Params: cmd.params}, nil)
 		if err != nil {
 			return err
 		}
 		page.Deed = v.newEffectView(&effect)
-		page.Deed.Warnings = append(page.Deed.Warnings, order.notes...)
-		page.Deed.Change = c.ruleChanges(v, order.params)
+		page.Deed.Warnings = append(page.Deed.Warnings, cmd.notes...)
+		page.Deed.Change = c.ruleChanges(v, cmd.params)
 	}
-	for _, f := range order.hidden {
-		if !slices.ContainsFunc(order.fields, func(editable field) bool { return editable.Name == f.Name }) {
+	for _, f := range cmd.hidden {
+		if !slices.ContainsFunc(cmd.fields, func(editable field) bool { return editable.Name == f.Name }) {
 			page.Fixed = append(page.Fixed, f)
 		}
 	}
-	if order.trial != nil {
-		page.Deed.Trial = order.trial.Text
+	if cmd.trial != nil {
+		page.Deed.Trial = cmd.trial.Text
 	}
-	if order.needsQuorum {
+	if cmd.needsQuorum {
 		author, err := c.node.Author(v.Context())
 		if err != nil {
 			return err
 		}
 		candidates, err := c.findCosignerSet(v, author)
-		if err != nil && order.err == nil {
-			order.err, page.Fault = err, v.explainError(err)
+		if err != nil && cmd.err == nil {
+			cmd.err, page.Fault = err, v.explainError(err)
 		}
 		page.Missing, page.Keys = max(0, candidates.missingCount), candidates.choices()
 	}
 	status := http.StatusOK
-	if order.err != nil {
-		status = httpStatus(order.err)
+	if cmd.err != nil {
+		status = httpStatus(cmd.err)
 	}
-	return v.show(status, "order.html", order.Title, order.url(), page)
+	return v.show(status, "order.html", cmd.Title, cmd.url(), page)
 }
 
-// ruleChanges compares the active rules with the rule set that a command activates. It returns nil for
-// other commands. It also returns nil if either set is unreadable, because that must not prevent a
-// rollback.
+// ruleChanges compares the active rules with the rule set that a command activates. It returns nil
+// for other commands. It also returns nil if either set is unreadable, because that must not
+// prevent a rollback.
 func (c *Console) ruleChanges(v *visit, params risk.Params) *diffView {
 	var from, to uint32
 	switch p := params.(type) {
@@ -212,26 +212,26 @@ type cosignerSet struct {
 	defaultKeys  []risk.ID // used if the user selects none
 }
 
-// nextSigner is a key that the user can select as a cosigner.
-type nextSigner struct {
+// cosignerChoice is a key that the user can select as a cosigner.
+type cosignerChoice struct {
 	ID    string
 	Usual bool
 }
 
 // choices returns the keys that the user can select as cosigners. It returns nil if there is no
 // choice to make, because all or none of them must sign.
-func (k cosignerSet) choices() (signers []nextSigner) {
+func (k cosignerSet) choices() (signers []cosignerChoice) {
 	if k.missingCount <= 0 || len(k.inUse) <= k.missingCount {
 		return nil
 	}
 	for _, id := range k.inUse {
-		signers = append(signers, nextSigner{ID: id.String(), Usual: len(k.defaultKeys) == k.missingCount && slices.Contains(k.defaultKeys, id)})
+		signers = append(signers, cosignerChoice{ID: id.String(), Usual: len(k.defaultKeys) == k.missingCount && slices.Contains(k.defaultKeys, id)})
 	}
 	return signers
 }
 
-// findCosignerSet returns the keys that can cosign for author. It fails if there are too few to reach the
-// threshold.
+// findCosignerSet returns the keys that can cosign for author. It fails if there are too few to
+// reach the threshold.
 func (c *Console) findCosignerSet(v *visit, author *client.Author) (set cosignerSet, err error) {
 	network, err := c.node.Network(v.Context())
 	if err != nil {
@@ -269,46 +269,46 @@ func (c *Console) cosigners(v *visit, author *client.Author) ([]risk.ID, error) 
 	if len(candidates.inUse) == candidates.missingCount {
 		return candidates.inUse, nil
 	}
-	var chosen []risk.ID
+	var selected []risk.ID
 	for _, text := range v.PostForm["cosigner"] {
 		id, err := risk.ParseID(text)
-		if err == nil && slices.Contains(candidates.inUse, id) && !slices.Contains(chosen, id) {
-			chosen = append(chosen, id)
+		if err == nil && slices.Contains(candidates.inUse, id) && !slices.Contains(selected, id) {
+			selected = append(selected, id)
 		}
 	}
 	if len(v.PostForm["cosigner"]) == 0 {
-		chosen = candidates.defaultKeys
+		selected = candidates.defaultKeys
 	}
-	if len(chosen) != candidates.missingCount {
+	if len(selected) != candidates.missingCount {
 		return nil, errors.New(v.translate("cosigner: choose who signs next: %d of the keys", candidates.missingCount))
 	}
-	return chosen, nil
+	return selected, nil
 }
 
-// signOrder signs a command and sends it. If others must sign too, the node stores it as a draft
-// until they have signed.
-func (c *Console) signOrder(v *visit, order *hubOrder) error {
-	if postedHash := v.PostForm.Get("read"); order.params == nil || len(order.fields) > 0 && postedHash != order.valuesHash() {
-		if postedHash == "" && order.err == nil { // the user asked for a fresh preview
-			return v.redirect(order.url())
+// signHubCommand signs a command and sends it. If others must sign too, the node stores the command
+// as a draft until they have.
+func (c *Console) signHubCommand(v *visit, cmd *hubCommand) error {
+	if postedHash := v.PostForm.Get("read"); cmd.params == nil || len(cmd.fields) > 0 && postedHash != cmd.valuesHash() {
+		if postedHash == "" && cmd.err == nil { // the user asked for a fresh preview
+			return v.redirect(cmd.url())
 		}
-		order.err = cmp.Or(order.err, errFieldsChanged)
-		return v.showOrder(order)
+		cmd.err = cmp.Or(cmd.err, errFieldsChanged)
+		return v.showHubCommand(cmd)
 	}
 	send := func(author *client.Author) error {
-		_, err := author.Do(v.Context(), order.params, nil, nil)
-		if err == nil && order.afterSend != nil {
-			err = order.afterSend(v.Context())
+		_, err := author.Do(v.Context(), cmd.params, nil, nil)
+		if err == nil && cmd.afterSend != nil {
+			err = cmd.afterSend(v.Context())
 		}
 		return err
 	}
-	err := c.submitOrder(v, order, send)
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Result == risk.NeedsCosigner.String() && !order.needsQuorum {
-		order.needsQuorum, order.hidden = true, append(order.hidden, field{Name: "quorate", Value: "yes"}) // retry with cosigners
+	err := c.submitHubCommand(v, cmd, send)
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Result == risk.NeedsCosigner.String() && !cmd.needsQuorum {
+		cmd.needsQuorum, cmd.hidden = true, append(cmd.hidden, field{Name: "quorate", Value: "yes"}) // retry with cosigners
 	}
 	if err != nil {
-		order.err = err
-		return v.showOrder(order)
+		cmd.err = err
+		return v.showHubCommand(cmd)
 	}
 	return nil
 }
@@ -357,21 +357,22 @@ func (c *Console) saveOpenings(v *visit, draft *client.CommandDraft) error {
 	return nil
 }
 
-// submitOrder calls send and redirects to the next page. If more signatures are needed, the command is
-// saved on the node as a draft instead of being sent. On error, submitOrder writes no response.
-func (c *Console) submitOrder(v *visit, order *hubOrder, send func(*client.Author) error) error {
+// submitHubCommand calls send and redirects to the next page. If more signatures are needed, the
+// command is saved on the node as a draft instead of being sent. On error, submitHubCommand writes
+// no response.
+func (c *Console) submitHubCommand(v *visit, cmd *hubCommand, send func(*client.Author) error) error {
 	author, err := v.author()
 	if err != nil {
 		return err
 	}
-	if order.needsQuorum {
+	if cmd.needsQuorum {
 		cosigners, err := c.cosigners(v, author)
 		if err != nil {
 			return err
 		}
 		if len(cosigners) > 0 {
 			author = author.Drafting(cosigners...)
-			author.NoteTrial(order.trial)
+			author.NoteTrial(cmd.trial)
 		}
 	}
 	err = send(author)
@@ -381,7 +382,7 @@ func (c *Console) submitOrder(v *visit, order *hubOrder, send func(*client.Autho
 	case err != nil:
 		return err
 	default:
-		return v.redirect(order.resultURL)
+		return v.redirect(cmd.resultURL)
 	}
 	draftedErr.Draft.Comment = c.draftComment(v, draftedErr.Draft)
 	if err := c.node.PutDraft(v.Context(), draftedErr.Draft); err != nil {

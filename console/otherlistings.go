@@ -8,16 +8,16 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// hasFewListings reports whether a very short search finds all of a reporter's current listings, and
-// there is at least one. The listings page can then default to newest first, so that users see the
-// report they just made.
+// hasFewListings reports whether a very short search finds all of a reporter's current listings,
+// and there is at least one. The listings page can then default to newest first, so that users see
+// the report they just made.
 func (c *Console) hasFewListings(v *visit, reporter string) bool {
-	listings, next, _, err := c.findListings(v, &apiv1.FindListingsRequest{Reporter: reporter, States: currentStates, Limit: maxFoundListings}, briefWait/5)
+	listings, next, _, err := c.findListings(v, &apiv1.FindListingsRequest{Reporter: reporter, States: currentStates, Limit: maxFoundListings}, pageWait/5)
 	return err == nil && next == "" && len(listings) > 0
 }
 
-// showNewestListings shows an institution's listings, newest first. Sorting requires fetching all of
-// them. If that takes longer than briefWait, the page falls back to storage order and says so.
+// showNewestListings shows an institution's listings, newest first. Sorting requires fetching all
+// of them. If that takes longer than pageWait, the page falls back to storage order and says so.
 func (c *Console) showNewestListings(v *visit, request *apiv1.FindListingsRequest, page *listingsView) error {
 	query := v.URL.Query()
 	page.OtherID = request.Reporter
@@ -26,7 +26,7 @@ func (c *Console) showNewestListings(v *visit, request *apiv1.FindListingsReques
 	next := query.Get("after")
 	if next == "" {
 		request.Limit = maxFoundListings
-		listings, next, page.Read, err = c.findListings(v, request, briefWait)
+		listings, next, page.Read, err = c.findListings(v, request, pageWait)
 	}
 	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
@@ -41,7 +41,7 @@ func (c *Console) showNewestListings(v *visit, request *apiv1.FindListingsReques
 		listings = listings[offset:min(offset+rowsPerPage, len(listings))]
 	} else if err == nil {
 		request.Limit = rowsPerPage
-		listings, next, page.Read, err = c.findListings(v, request, briefWait)
+		listings, next, page.Read, err = c.findListings(v, request, pageWait)
 		if next != "" {
 			query.Set("after", next)
 			page.Next = pageURL("listings", query)

@@ -49,8 +49,8 @@ func isNumber(text string) bool {
 	return err == nil
 }
 
-// refusal translates the reason why the network refused a command.
-func (l locale) refusal(name string) string {
+// refusalText translates the reason why the network refused a command.
+func (l locale) refusalText(name string) string {
 	if l.chinese {
 		return client.RefusalInChinese(name)
 	}

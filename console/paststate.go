@@ -56,7 +56,7 @@ func parseMoment(form []field) (m moment, err error) {
 	return m, err
 }
 
-// pastCheck is a check answered as of a past moment. The console keeps the last maxRemembered of
+// pastCheck is a check answered as of a past moment. The console keeps the last maxRecentValues of
 // them, in memory only.
 type pastCheck struct {
 	task   int
@@ -64,8 +64,8 @@ type pastCheck struct {
 	moment []field
 	size   uint64 // ledger size at that moment
 	answer *apiv1.CheckResponse
-	// unknownErr is set if the original answer cannot be reconstructed. In that case answer reflects
-	// only the listings whose contents still exist.
+	// unknownErr is set if the original answer cannot be reconstructed. In that case answer
+	// reflects only the listings whose contents still exist.
 	unknownErr *audit.UnknownAnswerError
 }
 
@@ -73,7 +73,7 @@ func (h *auditHandlers) savePastCheck(check pastCheck) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.pastChecks = append(h.pastChecks, check)
-	h.pastChecks = slices.Delete(h.pastChecks, 0, max(0, len(h.pastChecks)-maxRemembered))
+	h.pastChecks = slices.Delete(h.pastChecks, 0, max(0, len(h.pastChecks)-maxRecentValues))
 }
 
 // findPastCheck returns the check for a task number, or nil if it has been evicted.
@@ -120,7 +120,7 @@ type pastTexts struct {
 	NotKnown    []string // why the original answer cannot be reconstructed
 }
 
-func (v *visit) showPast(status int, form *askForm, moment []field, texts pastTexts, answer *answerView, err error) error {
+func (v *visit) showPastCheck(status int, form *askForm, moment []field, texts pastTexts, answer *answerView, err error) error {
 	page := pastView{askView: askView{Form: form, Fault: v.explainAuditError(err), Answer: answer}, Moment: moment, pastTexts: texts}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
@@ -143,11 +143,11 @@ func (h *auditHandlers) pastPage(v *visit) error {
 	if subject := h.subjectFromURL(v.URL.Query()); subject != nil {
 		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
 	}
-	return v.showPast(http.StatusOK, form, moment, pastTexts{}, nil, nil)
+	return v.showPastCheck(http.StatusOK, form, moment, pastTexts{}, nil, nil)
 }
 
-// askPast starts rebuilding a past state and redirects to the answer's page.
-func (h *auditHandlers) askPast(v *visit) error {
+// startPastCheck starts rebuilding a past state and redirects to the answer's page.
+func (h *auditHandlers) startPastCheck(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
@@ -156,17 +156,17 @@ func (h *auditHandlers) askPast(v *visit) error {
 		for range min(extraRows, risk.MaxSubjects-len(form.Subjects)) {
 			form.Subjects = append(form.Subjects, subjectRow{Kind: risk.KindAccount.String()})
 		}
-		return v.showPast(http.StatusOK, form, momentFields, pastTexts{}, nil, nil)
+		return v.showPastCheck(http.StatusOK, form, momentFields, pastTexts{}, nil, nil)
 	}
 	m, err := parseMoment(momentFields)
 	question, questionErr := form.parseQuestion()
 	if err = errors.Join(err, questionErr); err != nil {
-		return v.showPast(http.StatusBadRequest, form, momentFields, pastTexts{}, nil, err)
+		return v.showPastCheck(http.StatusBadRequest, form, momentFields, pastTexts{}, nil, err)
 	}
 	lang, taskNumber := v.locale, make(chan int, 1)
 	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
 		check, err := pastCheck{task: <-taskNumber, form: form, moment: momentFields}, error(nil)
-		check.answer, check.size, err = h.answerPast(ctx, t, lang, m, question)
+		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, question)
 		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
 			check.unknownErr, err = unknownErr, nil
 		}
@@ -177,8 +177,8 @@ func (h *auditHandlers) askPast(v *visit) error {
 	return v.redirect("then/" + strconv.Itoa(number))
 }
 
-// answerPast answers a check as of a past moment, rebuilding that state unless it is cached.
-func (h *auditHandlers) answerPast(ctx context.Context, t *task, l locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
+// answerPastCheck answers a check as of a past moment, rebuilding that state unless it is cached.
+func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
 	state := &h.lastRestored
 	showProgress := func(done, total uint64) {
 		t.setProgress(progress{Text: l.translate("The data of that time is being restored."), Done: done, Total: total})
@@ -223,8 +223,8 @@ func (h *auditHandlers) answerPast(ctx context.Context, t *task, l locale, m mom
 	return answer, state.size, err
 }
 
-// retiredKeysPath returns the path of the file of retired token keys, next to the profile. It returns ""
-// for members, which have no such file.
+// retiredKeysPath returns the path of the file of retired token keys, next to the profile. It
+// returns "" for members, which have no such file.
 func (h *auditHandlers) retiredKeysPath() string {
 	if h.resultsDir == "" {
 		return ""
@@ -253,16 +253,16 @@ func (h *auditHandlers) pastAnswerPage(v *visit) error {
 	t := h.tasks.get(number)
 	switch {
 	case t == nil:
-		return errForgottenPast
+		return errPastCheckExpired
 	case !t.hasEnded():
 		return v.showProgress("Answer at an earlier time", t)
 	}
 	check := h.findPastCheck(number)
 	switch {
 	case check == nil:
-		return cmp.Or(t.err, errForgottenPast)
+		return cmp.Or(t.err, errPastCheckExpired)
 	case t.err != nil:
-		return v.showPast(httpStatus(t.err), check.form, check.moment, pastTexts{}, nil, t.err)
+		return v.showPastCheck(httpStatus(t.err), check.form, check.moment, pastTexts{}, nil, t.err)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
@@ -272,7 +272,7 @@ func (h *auditHandlers) pastAnswerPage(v *visit) error {
 	if atMs, _, err := client.ParseLocalTime(check.moment[1].Value); err == nil && check.moment[1].Value != "" {
 		title = v.translate("Answer at %s, when the ledger had %d entries", formatTime(atMs), check.size)
 	}
-	return v.showPast(http.StatusOK, check.form, check.moment, pastTexts{title, v.unknownReasons(check.unknownErr)}, h.newAnswerView(v, check.answer, subjects), nil)
+	return v.showPastCheck(http.StatusOK, check.form, check.moment, pastTexts{title, v.unknownReasons(check.unknownErr)}, h.newAnswerView(v, check.answer, subjects), nil)
 }
 
 // unknownReasons explains, in the page's language, why an answer cannot be reconstructed.
@@ -296,4 +296,4 @@ func (l locale) unknownReasons(e *audit.UnknownAnswerError) (reasons []string) {
 	return reasons
 }
 
-var errForgottenPast = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this console no longer has this answer; ask again under Past answers")
+var errPastCheckExpired = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this console no longer has this answer; ask again under Past answers")

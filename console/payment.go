@@ -209,8 +209,8 @@ func millisOf(text string) int64 {
 	return at.UnixMilli()
 }
 
-// subjectInSentence returns the name of a subject for the middle of a sentence, such as "the merchant" or "the
-// payer's phone".
+// subjectInSentence returns the name of a subject for the middle of a sentence, such as "the
+// merchant" or "the payer's phone".
 func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	switch {
 	case l.chinese:
@@ -221,8 +221,8 @@ func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	return "the " + l.word(s.Role) + "'s " + l.word(s.Kind)
 }
 
-// verdictSentence returns the answer in one sentence. It is about the strictest reason, and prefers a
-// listing to a rule that is as strict.
+// verdictSentence returns the answer in one sentence. It is about the strictest reason, and prefers
+// a listing to a rule that is as strict.
 func (l locale) verdictSentence(d *apiv1.Decision, a *answerView) verdict {
 	out := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
@@ -297,8 +297,8 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	return text
 }
 
-// callerInfoOf returns the facts that an employee may tell the person on the phone. It returns nil if the payment was
-// not stopped.
+// callerInfoOf returns the facts that an employee may tell the person on the phone. It returns nil
+// if the payment was not stopped.
 func (c *Console) callerInfoOf(v *visit, d *apiv1.Decision, a *answerView) *callerInfo {
 	_, err := client.NoticeOf(d, c.node.Profile().Institution, nil, v.chinese)
 	if errors.Is(err, client.ErrNoNotice) {

@@ -13,6 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// permitNode is the part of the node API for permits. A permit allows an acquirer to offer a
+// payment product.
 type permitNode interface {
 	Permits(ctx context.Context, product, acquirer string) (*apiv1.ListPermitsResponse, error)
 	AskPermit(ctx context.Context, product, acquirer string) (node string, err error)
@@ -98,8 +100,8 @@ func (c *Console) showPermits(v *visit, values url.Values, formErr error) error 
 	return v.show(status, "permits.html", "Products", "permits", page)
 }
 
-// ownInstitutionCode returns a member's institution code, or "" if the directory of codes does not list the
-// member.
+// ownInstitutionCode returns a member's institution code, or "" if the directory of codes does not
+// list the member.
 func (c *Console) ownInstitutionCode(v *visit) string {
 	profile := c.node.Profile()
 	if role := profile.Role(); role == roleHub || role == roleAuditor || profile.Institution == "" {
@@ -162,8 +164,8 @@ func (c *Console) permitsCSV(v *visit) error {
 	return v.sendCSV("permits", table)
 }
 
-// askPermit forwards a member's request for a product to the hub.
-func (c *Console) askPermit(v *visit) error {
+// requestPermit forwards a member's request for a product to the hub.
+func (c *Console) requestPermit(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
@@ -193,27 +195,27 @@ func (c *Console) openProductWarnings(v *visit, reporter string) ([]string, erro
 }
 
 func (c *Console) changePermitPage(v *visit) error {
-	order, err := c.permitOrder(v, v.URL.Query())
+	cmd, err := c.buildPermitCommand(v, v.URL.Query())
 	if err != nil {
 		return c.showPermits(v, url.Values{}, err)
 	}
-	return v.showOrder(order)
+	return v.showHubCommand(cmd)
 }
 
 func (c *Console) changePermit(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	order, err := c.permitOrder(v, v.PostForm)
+	cmd, err := c.buildPermitCommand(v, v.PostForm)
 	if err != nil {
 		return c.showPermits(v, url.Values{}, err)
 	}
-	return c.signOrder(v, order)
+	return c.signHubCommand(v, cmd)
 }
 
-// permitOrder builds the hub's decision on one acquirer and product. The order's params stay nil
-// until the form supplies the required last day or reason.
-func (c *Console) permitOrder(v *visit, values url.Values) (*hubOrder, error) {
+// buildPermitCommand builds the hub's decision on one acquirer and product. The command's params
+// stay nil until the form supplies the required last day or reason.
+func (c *Console) buildPermitCommand(v *visit, values url.Values) (*hubCommand, error) {
 	change := risk.PermitChange{Product: values.Get("product")}
 	var err error
 	if change.Act, err = risk.ParsePermitAct(values.Get("act")); err != nil || change.Act == risk.AskPermit {
@@ -232,22 +234,22 @@ func (c *Console) permitOrder(v *visit, values url.Values) (*hubOrder, error) {
 			currentEnd = permit.UntilMs
 		}
 	}
-	order := &hubOrder{Title: v.permitTitle(change.Act, currentEnd != 0), action: "permits/change", resultURL: "permits",
+	cmd := &hubCommand{Title: v.permitTitle(change.Act, currentEnd != 0), action: "permits/change", resultURL: "permits",
 		hidden: []field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
 	var input field
 	if change.Act == risk.GrantPermit {
-		input = v.lastDayField(order, &change, values.Get("until"), currentEnd)
+		input = v.lastDayField(cmd, &change, values.Get("until"), currentEnd)
 	} else {
-		input = v.permitReasonField(order, &change, values.Get("reason"))
+		input = v.permitReasonField(cmd, &change, values.Get("reason"))
 	}
-	order.fields, order.hidden = []field{input}, append(order.hidden, field{Name: input.Name, Value: input.Value})
+	cmd.fields, cmd.hidden = []field{input}, append(cmd.hidden, field{Name: input.Name, Value: input.Value})
 	if change.Until == 0 && change.Reason == 0 {
-		return order, nil
+		return cmd, nil
 	}
 	changes := []risk.PermitChange{change}
-	order.params = &risk.Permits{Changes: changes}
-	order.afterSend = func(ctx context.Context) error { return c.node.DropAnswered(ctx, changes) }
-	return order, nil
+	cmd.params = &risk.Permits{Changes: changes}
+	cmd.afterSend = func(ctx context.Context) error { return c.node.DropAnswered(ctx, changes) }
+	return cmd, nil
 }
 
 func (l locale) permitTitle(act risk.PermitAct, isGranted bool) string {
@@ -282,7 +284,7 @@ func (c *Console) parseAcquirer(v *visit, values url.Values) (string, error) {
 // lastDayField returns the form field for a permission's last day and, if the value is valid, sets
 // change.Until. For an existing permission the field defaults to the current last day, so that it
 // is not shortened by accident.
-func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text string, currentEnd int64) field {
+func (v *visit) lastDayField(cmd *hubCommand, change *risk.PermitChange, text string, currentEnd int64) field {
 	input := field{Name: "until", Label: "Last day", Type: "date", Value: text}
 	switch {
 	case text == "" && currentEnd != 0:
@@ -295,13 +297,13 @@ func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text st
 	now := v.now().UnixMilli()
 	switch {
 	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
-		order.err = errors.New(v.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
+		cmd.err = errors.New(v.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
 		return input
 	case until == currentEnd:
-		order.err = errors.New(v.translate("until: %s is the last day already; choose another one", input.Value))
+		cmd.err = errors.New(v.translate("until: %s is the last day already; choose another one", input.Value))
 		return input
 	case until < currentEnd:
-		order.notes = append(order.notes, v.translate("This shortens the permission: its last day is %s now.", lastDay(currentEnd)))
+		cmd.notes = append(cmd.notes, v.translate("This shortens the permission: its last day is %s now.", lastDay(currentEnd)))
 	}
 	change.Until = until
 	return input
@@ -310,7 +312,7 @@ func (v *visit) lastDayField(order *hubOrder, change *risk.PermitChange, text st
 // permitReasonField returns the form field for the reason of a refusal or revocation, and sets
 // change.Reason. There is deliberately no default, because the acquirer reads the reason and the
 // ledger records it.
-func (v *visit) permitReasonField(order *hubOrder, change *risk.PermitChange, text string) field {
+func (v *visit) permitReasonField(cmd *hubCommand, change *risk.PermitChange, text string) field {
 	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", v.translate("Choose one")}}}
 	for _, reason := range risk.PermitReasons() {
 		english, chinese := reason.WayOut()
@@ -320,7 +322,7 @@ func (v *visit) permitReasonField(order *hubOrder, change *risk.PermitChange, te
 	if err == nil {
 		change.Reason = reason
 	} else if text != "" || v.Method == http.MethodPost {
-		order.err = errors.New(v.translate("reason: choose what the acquirer has to do"))
+		cmd.err = errors.New(v.translate("reason: choose what the acquirer has to do"))
 	}
 	return input
 }

@@ -33,7 +33,7 @@ func TestHubOpensRequestedProduct(t *testing.T) {
 	wantTexts(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"), "refuses app to acquirer 0103", "connect your production")
 	wantTexts(t, web.get(400, "permits/change?act=grant&product=app&acquirer=0199"), "no institution has the code or name")
 	web.get(404, "permits/change?act=ask&product=app&acquirer=0103")
-	signOrder(t, web, "permits/change", "act", "grant", "product", "app", "acquirer", "0103", "until", "2027-12-31")
+	signHubCommand(t, web, "permits/change", "act", "grant", "product", "app", "acquirer", "0103", "until", "2027-12-31")
 	if len(node.sentCommands) != 1 || len(node.permitRequests) != 0 {
 		t.Fatalf("got %d commands and %d waiting requests, want 1 and 0", len(node.sentCommands), len(node.permitRequests))
 	}
@@ -92,16 +92,16 @@ func TestMemberSeesItsOwnProductsAndAsks(t *testing.T) {
 	}
 }
 
-// orderHash extracts the hash of the shown values, which the sign button posts back.
-func orderHash(t *testing.T, page string) string {
+// commandHash extracts the hash of the shown values, which the sign button posts back.
+func commandHash(t *testing.T, page string) string {
 	t.Helper()
 	return between(t, page, `id="go" name="read" value="`, `"`)
 }
 
-// signOrder previews a hub command and then signs it.
-func signOrder(t *testing.T, web *webClient, page string, fields ...string) string {
+// signHubCommand previews a hub command and then signs it.
+func signHubCommand(t *testing.T, web *webClient, page string, fields ...string) string {
 	t.Helper()
-	return web.post(200, page, append(fields, "read", orderHash(t, web.post(200, page, fields...)))...)
+	return web.post(200, page, append(fields, "read", commandHash(t, web.post(200, page, fields...)))...)
 }
 
 func TestChangedOrderIsNotSigned(t *testing.T) {
@@ -114,13 +114,13 @@ func TestChangedOrderIsNotSigned(t *testing.T) {
 		}
 		wantTexts(t, page, "Choose one", "Refuse a product")
 	}
-	shownHash := orderHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
+	shownHash := commandHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
 	page := web.post(400, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownHash)...)
 	wantTexts(t, page, "nothing is signed yet", "hand the papers that are missing")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was signed although a value had changed")
 	}
-	web.post(200, "permits/change", append(refuseForm, "reason", "papers_missing", "read", orderHash(t, page))...)
+	web.post(200, "permits/change", append(refuseForm, "reason", "papers_missing", "read", commandHash(t, page))...)
 	command, err := risk.DecodeCommand(node.sentCommands[0].Header)
 	if err != nil {
 		t.Fatal(err)

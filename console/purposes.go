@@ -12,38 +12,39 @@ import (
 
 // addPurposeFields adds one checkbox for each permitted use of the shared data, and ticks the
 // chosen ones.
-func (o *hubOrder) addPurposeFields(chosen []string) {
+func (cmd *hubCommand) addPurposeFields(chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
 		f := field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
 		if slices.Contains(chosen, name) {
-			o.hidden, f.Example = append(o.hidden, field{Name: "purposes", Value: name}), "checked"
+			cmd.hidden, f.Example = append(cmd.hidden, field{Name: "purposes", Value: name}), "checked"
 		}
-		o.fields = append(o.fields, f)
+		cmd.fields = append(cmd.fields, f)
 	}
 }
 
 func (c *Console) purposesPage(v *visit) error {
-	order, err := c.purposesOrder(v, v.URL.Query())
+	cmd, err := c.buildPurposesCommand(v, v.URL.Query())
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return v.showOrder(order)
+	return v.showHubCommand(cmd)
 }
 
 func (c *Console) changePurposes(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	order, err := c.purposesOrder(v, v.PostForm)
+	cmd, err := c.buildPurposesCommand(v, v.PostForm)
 	if err != nil {
 		return c.showInstitution(v, err)
 	}
-	return c.signOrder(v, order)
+	return c.signHubCommand(v, cmd)
 }
 
-// purposesOrder builds the command that changes the purposes for which an institution may use the
-// shared data. The order's params stay nil until the selection differs from the current purposes.
-func (c *Console) purposesOrder(v *visit, values url.Values) (*hubOrder, error) {
+// buildPurposesCommand builds the command that changes the purposes for which an institution may
+// use the shared data. The command's params stay nil until the selection differs from the current
+// purposes.
+func (c *Console) buildPurposesCommand(v *visit, values url.Values) (*hubCommand, error) {
 	reporter, err := risk.ParseID(v.PathValue("reporter"))
 	if err != nil {
 		return nil, errNoPage
@@ -69,17 +70,17 @@ func (c *Console) purposesOrder(v *visit, values url.Values) (*hubOrder, error) 
 		return nil, err
 	}
 	sharedURL := "institutions/" + reporter.String()
-	order := &hubOrder{Title: "Change the purposes", action: sharedURL + "/purposes", resultURL: sharedURL, needsQuorum: true,
+	cmd := &hubCommand{Title: "Change the purposes", action: sharedURL + "/purposes", resultURL: sharedURL, needsQuorum: true,
 		hidden: []field{{Name: "from", Value: institution.Purposes}, {Name: "comment", Value: params.Comment}}}
-	order.addPurposeFields(chosen)
-	order.fields = append(order.fields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
+	cmd.addPurposeFields(chosen)
+	cmd.fields = append(cmd.fields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
 	switch {
 	case len(chosen) == 0:
-		order.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to end all use of the data, suspend the institution")
+		cmd.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to end all use of the data, suspend the institution")
 	case params.To != 0 && params.To != params.From:
-		order.params = params
+		cmd.params = params
 	}
-	return order, nil
+	return cmd, nil
 }
 
 // purposesText lists purposes in the page's language.

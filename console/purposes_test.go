@@ -50,7 +50,7 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 	}
 	wantTexts(t, ann.post(400, institutionPath+"/purposes", "comment", ""), "at least one must remain")
 	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "its payment systems get no more answers")
-	wantTexts(t, signOrder(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
+	wantTexts(t, signHubCommand(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
 	draft := "drafts/" + between(t, bea.get(200, "drafts"), `/drafts/`, `"`)
 	page := bea.get(200, draft)
 	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")

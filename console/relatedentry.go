@@ -29,7 +29,7 @@ func (c *Console) findRelatedEntry(v *visit, page string) *relatedEntry {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstSegment(page)) {
 		return nil
 	}
-	ctx, stop := context.WithTimeout(v.Context(), startWait)
+	ctx, stop := context.WithTimeout(v.Context(), startPageWait)
 	defer stop()
 	entries, _ := c.inboxEntries(ctx, false)
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return entryURL(e) != page || c.isNotice(e) })

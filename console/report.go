@@ -19,7 +19,7 @@ const maxReports = 10
 // report is a submitted form that lists one identifier or a file of them. It first goes through a
 // trial, which is a dry run that sends nothing. The user can then start the real import.
 type report struct {
-	filledReport
+	submittedReport
 	trialTaskID  int // task number of the trial
 	mu           sync.Mutex
 	importTaskID *int // task number of the import; nil until it starts
@@ -104,7 +104,7 @@ func (v *visit) showReportForm(values url.Values, file *upload, earlierNumber st
 }
 
 // reportPage shows the report form. The query can prefill it from an earlier report or from a
-// subject.
+// subject. A subject is the merchant, phone or other entity to be listed.
 func (c *Console) reportPage(v *visit) error {
 	earlierNumber := v.URL.Query().Get("again")
 	if r := c.reports.get(earlierNumber); r != nil {
@@ -120,8 +120,8 @@ var errNoRecords = newPageError("文件中没有任何记录，请核对是否�
 
 var errNoFile = newPageError("请选择文件，或填写单个标识", "file: is missing; choose a file, or type one identifier")
 
-// tryReport starts a trial of the submitted report.
-func (c *Console) tryReport(v *visit) error {
+// startReportTrial starts a trial of the submitted report.
+func (c *Console) startReportTrial(v *visit) error {
 	values, file, err := readUpload(v.Request)
 	if err != nil {
 		return v.showReportForm(values, nil, "", err)
@@ -132,7 +132,7 @@ func (c *Console) tryReport(v *visit) error {
 			return v.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: is no longer here; choose it again"))
 		}
 	}
-	r := &report{filledReport: filledReport{values, file}}
+	r := &report{submittedReport: submittedReport{values, file}}
 	if file == nil && values.Get("value") == "" {
 		err = errNoFile
 	} else if file != nil && values.Get("value") != "" {
@@ -145,7 +145,7 @@ func (c *Console) tryReport(v *visit) error {
 		return v.showReportForm(values, nil, "", err)
 	}
 	r.trialTaskID = c.tasks.start(c.importTask(r, v.locale, true))
-	c.tasks.get(r.trialTaskID).wait(briefWait)
+	c.tasks.get(r.trialTaskID).wait(pageWait)
 	return v.redirect("report/" + strconv.Itoa(c.reports.add(r)))
 }
 
@@ -153,19 +153,19 @@ func (c *Console) tryReport(v *visit) error {
 func (c *Console) sendReport(v *visit) error {
 	r := c.reports.get(v.PathValue("number"))
 	if r == nil {
-		return errForgottenReport
+		return errReportExpired
 	}
 	trial := c.tasks.get(r.trialTaskID)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.importTaskID == nil && trial.hasEnded() && trial.err == nil {
 		r.importTaskID = new(c.tasks.start(c.importTask(r, v.locale, false)))
-		c.tasks.get(*r.importTaskID).wait(briefWait)
+		c.tasks.get(*r.importTaskID).wait(pageWait)
 	}
 	return v.redirect("report/" + v.PathValue("number"))
 }
 
-var errForgottenReport = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
+var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
 
 // newestTask returns the import's task or, if the import has not started, the trial's task.
 func (c *Console) newestTask(r *report) (t *task, sent bool) {
@@ -177,8 +177,8 @@ func (c *Console) newestTask(r *report) (t *task, sent bool) {
 	return c.tasks.get(r.trialTaskID), false
 }
 
-// reportedView is the result of a trial or an import.
-type reportedView struct {
+// reportResultView is the result of a trial or an import.
+type reportResultView struct {
 	*importResult
 	About        string // the subject, if no file was uploaded
 	Sent         bool
@@ -194,11 +194,11 @@ type reportedView struct {
 // maxShownRejects limits the rejected lines on the page. The CSV export contains up to maxRejects.
 const maxShownRejects = 50
 
-func (c *Console) reportedPage(v *visit) error {
+func (c *Console) reportResultPage(v *visit) error {
 	number := v.PathValue("number")
 	r := c.reports.get(number)
 	if r == nil {
-		return errForgottenReport
+		return errReportExpired
 	}
 	t, sent := c.newestTask(r)
 	title := v.translate("Trial of a report")
@@ -216,7 +216,7 @@ func (c *Console) reportedPage(v *visit) error {
 	if !sent && reportErr != nil {
 		return v.showReportForm(r.values, r.file, number, reportErr)
 	}
-	page := &reportedView{importResult: result, Sent: sent, Number: number, Fault: v.explainError(t.err), Notes: v.importNotes(result), CommonValues: v.commonValues(result),
+	page := &reportResultView{importResult: result, Sent: sent, Number: number, Fault: v.explainError(t.err), Notes: v.importNotes(result), CommonValues: v.commonValues(result),
 		Listed: result.Accepted, Shown: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
 	if r.file == nil {
 		page.About = v.kindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
@@ -231,7 +231,7 @@ func (c *Console) reportedPage(v *visit) error {
 func (c *Console) rejectsCSV(v *visit) error {
 	r := c.reports.get(v.PathValue("number"))
 	if r == nil {
-		return errForgottenReport
+		return errReportExpired
 	}
 	t, _ := c.newestTask(r)
 	result, ok := t.result.(*importResult)

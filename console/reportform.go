@@ -156,15 +156,15 @@ func (l locale) handlingOptions() []option {
 	return options
 }
 
-// filledReport is a submitted report form.
-type filledReport struct {
+// submittedReport is a submitted report form.
+type submittedReport struct {
 	values url.Values
 	file   *upload // nil if a single identifier was typed
 }
 
 // template converts the form into default values for all records. Columns in the file override
 // them.
-func (r *filledReport) template(now time.Time) (client.Report, client.RowOptions, error) {
+func (r *submittedReport) template(now time.Time) (client.Report, client.RowOptions, error) {
 	options := client.RowOptions{Format: client.FormatValues, Guess: r.file != nil && r.values.Get("format") == ""}
 	kind, err := risk.Kind(0), error(nil)
 	if name := r.values.Get("kind"); name != "" {

@@ -207,8 +207,8 @@ func (l locale) importNotes(result *importResult) (notes []string) {
 
 var lineNumberPrefix = regexp.MustCompile(`^line (\d+): `)
 
-// formatPreview joins the lines from [client.PreviewRows]. Field names are not translated, because users
-// type them in column mappings.
+// formatPreview joins the lines from [client.PreviewRows]. Field names are not translated, because
+// users type them in column mappings.
 func (l locale) formatPreview(lines []string) string {
 	if !l.chinese {
 		return strings.Join(lines, "; ")

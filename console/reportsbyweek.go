@@ -42,7 +42,7 @@ func (c *Console) reportsByWeek(v *visit, reporter risk.ID) (result *chart, isCo
 	thisWeek := startOfWeek(v.now())
 	since := thisWeek.AddDate(0, 0, -7*(displayedWeeks-1)).UnixMilli()
 	c.weeklyCounter.startReading(c.tasks.context, c.tasks.running.Go, since, c.newLeafReader)
-	counts := c.weeklyCounter.waitForCounts(since, briefWait)
+	counts := c.weeklyCounter.waitForCounts(since, pageWait)
 	if counts.err != nil {
 		return nil, true
 	}
@@ -52,7 +52,7 @@ func (c *Console) reportsByWeek(v *visit, reporter risk.ID) (result *chart, isCo
 		weekStart := thisWeek.AddDate(0, 0, 7*(i-displayedWeeks+1))
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
 		reported, errorCount = reported+week.Reported, errorCount+week.Errors
-		weekColumn := column{Parts: []part{{"stop", week.Errors}, {"all", week.Reported}},
+		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}},
 			Title: fmt.Sprintf(v.either("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), v.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
 			weekColumn.Below = weekStart.Format(v.either("2 Jan", "1/2"))

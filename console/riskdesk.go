@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// riskNode is the part of the node API that a risk officer's pages use.
 type riskNode interface {
 	complaintNode
 	partnerNode
@@ -55,8 +56,8 @@ func (c *Console) riskPages() pages {
 		"POST /decisions/{id}/identified": c.recordIdentityCheck,
 
 		"GET /report":                      c.reportPage,
-		"POST /report":                     c.tryReport,
-		"GET /report/{number}":             c.reportedPage,
+		"POST /report":                     c.startReportTrial,
+		"GET /report/{number}":             c.reportResultPage,
 		"POST /report/{number}":            c.sendReport,
 		"GET /report/{number}/rejects.csv": c.rejectsCSV,
 

@@ -18,8 +18,8 @@ import (
 const (
 	// hitsWindow is how far back rule hits are counted. A hit is a payment that a rule matched.
 	hitsWindow = 24 * time.Hour
-	// hitsTimeoutSeconds limits how long a node spends counting hits. It must be below requestTimeout,
-	// because the page waits for the result.
+	// hitsTimeoutSeconds limits how long a node spends counting hits. It must be below
+	// requestTimeout, because the page waits for the result.
 	hitsTimeoutSeconds = 20
 )
 

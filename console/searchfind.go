@@ -27,8 +27,8 @@ type searchSource struct {
 	find func(v *visit, s *client.SearchText) ([]searchHit, error)
 }
 
-// findLineOrNumbers searches for one line of input as a whole. If that finds nothing, it searches for each
-// number in the line separately.
+// findLineOrNumbers searches for one line of input as a whole. If that finds nothing, it searches
+// for each number in the line separately.
 func (h *searchHandlers) findLineOrNumbers(v *visit, s *client.SearchText, isOrder bool) []resultsPart {
 	lineResults := h.findLine(v, s, isOrder)
 	if len(lineResults.Hits) > 0 {
@@ -83,8 +83,8 @@ func (h *searchHandlers) findLine(v *visit, s *client.SearchText, isOrder bool) 
 // identifiers.
 const maxEntryDigits = 9
 
-// ledgerEndHint states the number of the last ledger entry, for users who searched for an entry that
-// does not exist yet.
+// ledgerEndHint states the number of the last ledger entry, for users who searched for an entry
+// that does not exist yet.
 func (h *searchHandlers) ledgerEndHint(v *visit, entry string) string {
 	if len(entry) > maxEntryDigits {
 		return ""
@@ -134,8 +134,8 @@ func (c *Console) missingListingReason(v *visit, text string) string {
 	return fmt.Sprintf(v.either("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
 }
 
-// searchSources returns the kinds of records to search for s. It skips kinds that s cannot match and kinds
-// that the user's role may not see.
+// searchSources returns the kinds of records to search for s. It skips kinds that s cannot match
+// and kinds that the user's role may not see.
 func (h *searchHandlers) searchSources(v *visit, s *client.SearchText, isOrder bool) (sources []searchSource) {
 	addSource := func(english, chinese string, find func(*visit, *client.SearchText) ([]searchHit, error)) {
 		sources = append(sources, searchSource{v.either(english, chinese), find})
@@ -383,10 +383,10 @@ func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 	return strings.Join(types, l.either(", ", "、"))
 }
 
-// countStopped counts a subject's stopped payments. It gives up after briefWait or 100 payments and
+// countStopped counts a subject's stopped payments. It gives up after pageWait or 100 payments and
 // then sets hasMore.
 func (h *searchHandlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, hasMore bool) {
-	ctx, cancel := context.WithTimeout(ctx, briefWait)
+	ctx, cancel := context.WithTimeout(ctx, pageWait)
 	defer cancel()
 	next, err := h.node.Decisions(ctx, stoppedPaymentsRequest(s, 100), func(page *apiv1.ListDecisionsResponse) error {
 		n += len(page.Decisions)
@@ -396,11 +396,11 @@ func (h *searchHandlers) countStopped(ctx context.Context, s *apiv1.Subject) (n 
 }
 
 func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisionsRequest {
-	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: startOfDay(wallclock.Now()).AddDate(0, 0, 1-shownDays).UnixMilli(), Limit: limit}
+	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: startOfDay(wallclock.Now()).AddDate(0, 0, 1-activityDays).UnixMilli(), Limit: limit}
 }
 
-// rememberIdentifier caches an identifier in memory under its keyed hashes, so that pages that know only a
-// hash can show the identifier.
+// rememberIdentifier caches an identifier in memory under its keyed hashes, so that pages that know
+// only a hash can show the identifier.
 func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
 	byToken := client.Named{}
 	for _, t := range s.Tokens {

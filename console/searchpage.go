@@ -12,12 +12,12 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// searchHandlers serves the search pages and the page of a subject. It caches recent searches and their
-// results in memory.
+// searchHandlers serves the search pages and the page of a subject. It caches recent searches and
+// their results in memory.
 type searchHandlers struct {
 	*Console
-	queries    rememberedValues[searchQuery]
-	activities rememberedValues[activityCache]
+	queries    recentValues[searchQuery]
+	activities recentValues[activityCache]
 }
 
 // searchQuery is a search query and its results. A query may contain raw identifiers, so it is held
@@ -101,7 +101,7 @@ func (h *searchHandlers) resultsPage(v *visit) error {
 		page.Fault = v.explainError(err)
 		return v.show(http.StatusBadRequest, "search.html", v.either("Search", "查找"), "", page)
 	}
-	parts, foundMS := h.findAll(v, query, lines)(briefWait)
+	parts, foundMS := h.findAll(v, query, lines)(pageWait)
 	page.Parts, page.IsLoading = parts, foundMS == 0
 	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Gaps) == 0 {
 		return v.redirect(parts[0].Hits[0].Address)

@@ -22,8 +22,8 @@ type outage struct {
 	beganEarlier bool  // the node was already down at the first poll
 }
 
-// outageTracker tracks each node's latest outage and latest status, by node name. It covers only the
-// time since the console started.
+// outageTracker tracks each node's latest outage and latest status, by node name. It covers only
+// the time since the console started.
 type outageTracker struct {
 	mu         sync.Mutex
 	latest     map[string]outage
@@ -54,8 +54,8 @@ func (s *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
 	}
 }
 
-// recoveredSince returns the nodes that are up now but were down at some point after since. lastMs is
-// the latest time at which any of them was down.
+// recoveredSince returns the nodes that are up now but were down at some point after since. lastMs
+// is the latest time at which any of them was down.
 func (s *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered []nodeView, lastMs int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,8 +87,8 @@ func (s *outageTracker) annotate(nodes []nodeView) {
 	}
 }
 
-// silentText states since when a node has been down, or returns "" if that is unknown.
-func (l locale) silentText(n *nodeView) string {
+// downSinceText states since when a node has been down, or returns "" if that is unknown.
+func (l locale) downSinceText(n *nodeView) string {
 	if n.SilentMS == 0 {
 		return ""
 	}

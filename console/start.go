@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// startWait is how long the start page waits for the stopped payments. If they take longer, they
-// appear on the next reload.
-const startWait = 150 * time.Millisecond
+// startPageWait is how long the start page waits for the stopped payments. If they take longer,
+// they appear on the next reload.
+const startPageWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
@@ -56,7 +56,7 @@ type refusalRow struct {
 	AtMS                          int64
 }
 
-var errNotCounting = bilingual.Errorf("该节点不统计交易笔数", "node: does not count payments")
+var errCountingUnsupported = bilingual.Errorf("该节点不统计交易笔数", "node: does not count payments")
 
 // countingNode counts payments by hour. It is separate from [Node] so that existing implementations
 // of [Node] keep compiling.
@@ -76,7 +76,7 @@ func (c *Console) startPage(v *visit) error {
 	})
 	var countErr error // older nodes cannot count, which is not fatal
 	group.Go(func() error {
-		countErr = errNotCounting
+		countErr = errCountingUnsupported
 		if node, ok := c.node.(countingNode); ok {
 			counts, countErr = node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
 		}
@@ -97,9 +97,9 @@ func (c *Console) startPage(v *visit) error {
 	if len(unusual) > 0 && !unusual[0].hasTooFew {
 		worstHour = unusual[0]
 	}
-	stopped, readAtMs := c.startReadingStopped(now, worstHour)(startWait)
+	stopped, readAtMs := c.startReadingStopped(now, worstHour)(startPageWait)
 	if readAtMs == 0 {
-		stopped, page.Loading = &stoppedDay{isComplete: true}, true
+		stopped, page.Loading = &stoppedSummary{isComplete: true}, true
 	}
 	page.Fault = v.explainError(stopped.err)
 	if countErr != nil {
@@ -125,7 +125,7 @@ func (c *Console) startPage(v *visit) error {
 }
 
 // newDayNews describes the unusual hours of the last 24, each with its likely cause.
-func (v *visit) newDayNews(hours *pastHours, unusual []unusualHour, stopped *stoppedDay) *dayNews {
+func (v *visit) newDayNews(hours *pastHours, unusual []unusualHour, stopped *stoppedSummary) *dayNews {
 	news := &dayNews{Text: v.either("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
 	case hours.oldestMs == 0:
@@ -168,8 +168,8 @@ func (v *visit) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 	return v.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
 }
 
-// passedPaymentsStat counts the payments that passed before their payee was listed, based on the open
-// inbox entries.
+// passedPaymentsStat counts the payments that passed before their payee was listed, based on the
+// open inbox entries.
 func (v *visit) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 	payments, passedEntries := 0, []*apiv1.InboxEntry{}
 	for _, entry := range entries {
@@ -186,9 +186,9 @@ func (v *visit) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 }
 
 // addStopped fills in the top reasons for stopped payments and the newest refusals.
-func (v *visit) addStopped(page *startView, stopped *stoppedDay, now time.Time) {
+func (v *visit) addStopped(page *startView, stopped *stoppedSummary, now time.Time) {
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
-	page.AllRefusals = v.link(stoppedLink(sinceMs, 0, risk.Deny))
+	page.AllRefusals = v.link(decisionsURL(sinceMs, 0, risk.Deny))
 	for _, r := range stopped.reasons[:min(len(stopped.reasons), maxReasonRows)] {
 		reasonBar := bar{Text: v.reasonText(r.Reason), Number: explain.Many(r.count), Class: "main", Width: formatPercent(100 * float64(r.count) / float64(stopped.reasons[0].count))}
 		if r.Rule != "" {

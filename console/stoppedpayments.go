@@ -27,8 +27,8 @@ const (
 	maxRefusalRows, maxReasonRows = 4, 6
 )
 
-// stoppedDay summarizes the payments stopped in the last 24 hours.
-type stoppedDay struct {
+// stoppedSummary summarizes the payments stopped in the last 24 hours.
+type stoppedSummary struct {
 	payments         int
 	isComplete       bool  // all stopped payments were read
 	oldestMs         int64 // time of the oldest payment read
@@ -64,13 +64,13 @@ func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sp
 
 // startReadingStopped starts reading the stopped payments in the background. Errors are cached like
 // results, so that the next page load does not retry immediately.
-func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(time.Duration) (*stoppedDay, int64) {
-	return c.stopped.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedDay, error) {
+func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(time.Duration) (*stoppedSummary, int64) {
+	return c.stoppedCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		s, err := c.readStopped(ctx, now, unusual)
 		if err != nil {
-			s = &stoppedDay{err: err}
+			s = &stoppedSummary{err: err}
 		}
 		return s, nil
 	})
@@ -78,8 +78,8 @@ func (c *Console) startReadingStopped(now time.Time, unusual unusualHour) func(t
 
 // readStopped reads the payments stopped in the last 24 hours. If unusual is set, it also looks for
 // a payee or reason that dominates that hour.
-func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusualHour) (*stoppedDay, error) {
-	s := &stoppedDay{isComplete: true, amounts: map[string]int64{}, unusualHourStart: unusual.start}
+func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusualHour) (*stoppedSummary, error) {
+	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: unusual.start}
 	reasons := map[string]*stopReason{}
 	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxReadPayments}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
@@ -115,7 +115,7 @@ func (c *Console) readStopped(ctx context.Context, now time.Time, unusual unusua
 	return s, err
 }
 
-func (s *stoppedDay) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
+func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
 	s.payments, s.oldestMs = s.payments+1, decision.AtMs
 	if r := strictestReason(decision); r != nil {
 		if reasons[reasonKey(r)] == nil {
@@ -135,9 +135,9 @@ func (s *stoppedDay) add(decision *apiv1.Decision, reasons map[string]*stopReaso
 	}
 }
 
-// findDominantCause determines whether one payee or one reason accounts for most payments stopped in an
-// hour.
-func (c *Console) findDominantCause(ctx context.Context, s *stoppedDay, hour unusualHour) error {
+// findDominantCause determines whether one payee or one reason accounts for most payments stopped
+// in an hour.
+func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour unusualHour) error {
 	total, payees, reasons := 0, map[string]int{}, map[string]int{}
 	kinds, reasonByKey := map[string]string{}, map[string]*apiv1.Reason{}
 	next, err := c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: hour.start, ToMs: hour.start + hourMillis, Advice: risk.StepUp.String(), Limit: maxComparedPayments}, func(page *apiv1.ListDecisionsResponse) error {
@@ -187,7 +187,7 @@ const majority, largeMajority = 0.5, 0.8
 
 // commonReason describes the payee or reason that dominates the hour starting at hour, or returns
 // "" if none does. Only the hour at s.unusualHourStart was analysed, so all other hours yield "".
-func (s *stoppedDay) commonReason(l locale, hour int64) string {
+func (s *stoppedSummary) commonReason(l locale, hour int64) string {
 	if s == nil || s.unusualHourStart != hour {
 		return ""
 	}
@@ -230,7 +230,7 @@ func sumWithoutAmounts(payments int) string {
 func isIncomplete(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
 // missingAnswersReason explains why fewer answers were read than payments were counted.
-func (v *visit) missingAnswersReason(s *stoppedDay) string {
+func (v *visit) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:
 		return v.either("this page reads only the newest answers", "本页仅读取最近的应答")
@@ -242,7 +242,7 @@ func (v *visit) missingAnswersReason(s *stoppedDay) string {
 
 // figures returns the start page's figures that are computed from individual answers.
 // countedRefusals is the node's own count of refused payments.
-func (s *stoppedDay) figures(l locale, countedRefusals uint64, missingReason string) []stat {
+func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason string) []stat {
 	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refused)}
 	if isIncomplete(s.refused, countedRefusals) {
 		notes[0] = fmt.Sprintf(l.either("of %s of the %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.Many(s.refused), explain.Many(countedRefusals), missingReason)

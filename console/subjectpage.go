@@ -66,7 +66,7 @@ type subjectNote struct{ Name, Text, Address string }
 func (h *searchHandlers) subjectPage(v *visit) error {
 	subject, err := parseSubject(v.URL.Query().Get("subject"))
 	if err != nil || subject == nil {
-		return errSubject
+		return errInvalidSubject
 	}
 	subject.Role = ""
 	title := v.subjectLabel("", subject.Kind)
@@ -102,9 +102,9 @@ func (h *searchHandlers) subjectPage(v *visit) error {
 	page.State, page.Events = v.describeListings(listings, h.node.Profile().Reporter), v.reportEvents(listings, reporterNames)
 	page.Also = v.relatedNotes(listings)
 	if page.HasPayments {
-		recorded, readAt := waitForActivity(briefWait)
+		subjectActivity, readAt := waitForActivity(pageWait)
 		if page.IsLoading = readAt == 0; !page.IsLoading {
-			if err := h.addActivity(v, page, recorded, listings); err != nil {
+			if err := h.addActivity(v, page, subjectActivity, listings); err != nil {
 				return err
 			}
 		}
@@ -144,11 +144,11 @@ func (l locale) tierText(tier uint32) string {
 }
 
 // findSecondReport returns the oldest listing that comes from a second institution, or nil. It
-// considers only listings for which isAccusing is true.
+// considers only listings for which isSuspectInForce is true.
 func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
 	for _, listing := range slices.Backward(listings) { // oldest first
-		if !isAccusing(listing) {
+		if !isSuspectInForce(listing) {
 			continue
 		}
 		if firstReporter != "" && listing.Reporter != firstReporter {
@@ -160,7 +160,7 @@ func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 }
 
 func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) verdict {
-	accusations := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isAccusing(listing) })
+	accusations := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isSuspectInForce(listing) })
 	if len(accusations) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
@@ -221,35 +221,35 @@ func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 
 // addActivity adds the stopped payments, hold requests, exceptions and alerts recorded by the
 // institution's own nodes.
-func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, recorded *activity, listings []*apiv1.Listing) error {
-	for _, err := range recorded.errs {
+func (h *searchHandlers) addActivity(v *visit, page *subjectPageView, subjectActivity *activity, listings []*apiv1.Listing) error {
+	for _, err := range subjectActivity.errs {
 		if err != nil {
 			page.Faults = append(page.Faults, v.explainError(err))
 		}
 	}
 	query := url.Values{"subject": {page.Subject}, "advice": {risk.StepUp.String()}}
-	for _, decision := range recorded.newest {
+	for _, decision := range subjectActivity.newest {
 		page.Payments = append(page.Payments, subjectPayment{newDecisionRow(decision), v.paymentAmount(decision)})
 	}
 	page.All, page.Sheet = pageURL("decisions", query), pageURL("decisions.csv", query)
 	suffix := ""
-	if recorded.hasMore {
+	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []stat{{Label: v.either("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.Many(recorded.stopped) + suffix},
-		{Label: v.either("Amount stopped", "拦截金额"), Number: sumWithoutAmounts(recorded.stopped)}, {Label: v.either("Fraud or charged back", "欺诈或拒付"), Number: explain.Many(recorded.frauds)}}
-	if amounts := v.formatSums(recorded.amounts); len(amounts) > 0 {
+	page.Figures = []stat{{Label: v.either("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.Many(subjectActivity.stopped) + suffix},
+		{Label: v.either("Amount stopped", "拦截金额"), Number: sumWithoutAmounts(subjectActivity.stopped)}, {Label: v.either("Fraud or charged back", "欺诈或拒付"), Number: explain.Many(subjectActivity.frauds)}}
+	if amounts := v.formatSums(subjectActivity.amounts); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
 		page.Figures[1].Note = strings.Join(amounts[1:], v.either(", ", "，"))
 	}
-	if recorded.frauds > 0 {
-		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(v.formatSums(recorded.fraudSums), v.either(", ", "，")), true
+	if subjectActivity.frauds > 0 {
+		page.Figures[2].Note, page.Figures[2].Bad = strings.Join(v.formatSums(subjectActivity.fraudSums), v.either(", ", "，")), true
 	}
-	page.Days = v.stoppedDaysChart(recorded, findSecondReport(listings))
-	for _, hold := range recorded.holds {
+	page.Days = v.stoppedDaysChart(subjectActivity, findSecondReport(listings))
+	for _, hold := range subjectActivity.holds {
 		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(v.either("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), v.money(hold.Amount, hold.Currency), hold.Partner, v.format(fields.HoldStates.Text(hold.State))), Address: "holds/" + hold.Id})
 	}
-	for _, exception := range recorded.exceptions {
+	for _, exception := range subjectActivity.exceptions {
 		page.Also = append(page.Also, subjectNote{v.either("Exception", "例外"), v.word(exception.Advice) + v.either(": ", "：") + exception.Comment, "exceptions"})
 	}
 	return h.addAlerts(v, page, listings)
@@ -286,12 +286,12 @@ func (h *searchHandlers) addAlerts(v *visit, page *subjectPageView, listings []*
 }
 
 // stoppedDaysChart charts the stopped payments per day and marks the day of the second report.
-func (l locale) stoppedDaysChart(recorded *activity, secondListing *apiv1.Listing) *chart {
+func (l locale) stoppedDaysChart(subjectActivity *activity, secondListing *apiv1.Listing) *chart {
 	result := &chart{Label: l.either("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, Scale: true}
 	today := startOfDay(wallclock.Now())
-	for i, counts := range recorded.days {
-		day := today.AddDate(0, 0, i-shownDays+1)
-		dayColumn := column{Parts: stoppedParts(counts.stepUp, counts.limited, counts.refused)}
+	for i, counts := range subjectActivity.days {
+		day := today.AddDate(0, 0, i-activityDays+1)
+		dayColumn := column{Parts: stoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
 		dayColumn.Title = fmt.Sprintf(l.either("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
 		if i%7 == 0 {
 			dayColumn.Below = day.Format(l.either("2 Jan", "1/2"))

@@ -92,8 +92,8 @@ const (
 	taskShutdownTimeout    = 300 * time.Millisecond
 )
 
-// shutdown cancels all tasks and waits up to taskShutdownTimeout for them to return. A task that is parsing
-// a large workbook may take longer, but nothing is lost if the process exits first.
+// shutdown cancels all tasks and waits up to taskShutdownTimeout for them to return. A task that is
+// parsing a large workbook may take longer, but nothing is lost if the process exits first.
 func (s *taskSet) shutdown() {
 	s.stop()
 	done := make(chan struct{})

@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// dateLayouts holds two date layouts per language: one for the current year and one for other years.
+// dateLayouts holds two date layouts per language: one for the current year and one for other
+// years.
 var dateLayouts = map[locale][2]string{{false}: {"2 Jan", "2 Jan 2006"}, {true}: {"1 月 2 日", "2006 年 1 月 2 日"}}
 
 func (l locale) formatDay(t, now time.Time) string {
@@ -22,8 +23,8 @@ func sameDay(a, b time.Time) bool {
 	return a.Year() == b.Year() && a.YearDay() == b.YearDay()
 }
 
-// relative formats t relative to now, such as "4 min ago" or "yesterday, 17:31".
-func (l locale) relative(t, now time.Time) string {
+// relativeTime formats t relative to now, such as "4 min ago" or "yesterday, 17:31".
+func (l locale) relativeTime(t, now time.Time) string {
 	switch age := now.Sub(t); {
 	case age <= -60*24*time.Hour:
 		return l.formatDay(t, now)
@@ -91,7 +92,7 @@ func (l locale) ago(millis int64) template.HTML {
 		return ""
 	}
 	t := time.UnixMilli(millis)
-	return timeElement(t, l.relative(t, wallclock.Now()))
+	return timeElement(t, l.relativeTime(t, wallclock.Now()))
 }
 
 // agoFromRFC3339 is like ago for the RFC 3339 times of an [apiv1.Answer].

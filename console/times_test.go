@@ -26,7 +26,7 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 		{now.AddDate(0, 3, 0), "23 Mar 2027", "2027 年 3 月 23 日", "90 days left", "by 23 Mar 2027 09:02"},
 	} {
 		left, _ := english.deadline(tc.at, now)
-		if en, zh, by := english.relative(tc.at, now), chinese.relative(tc.at, now), english.deadlineTime(tc.at, now); en != tc.en || zh != tc.zh || left != tc.left || by != tc.by {
+		if en, zh, by := english.relativeTime(tc.at, now), chinese.relativeTime(tc.at, now), english.deadlineTime(tc.at, now); en != tc.en || zh != tc.zh || left != tc.left || by != tc.by {
 			t.Errorf("%s: unexpected texts %q, %q, %q, %q", tc.at, en, zh, left, by)
 		}
 	}

@@ -53,7 +53,7 @@ type todayView struct {
 	RulesOff       []string // rules that the hub has turned off
 	NodesAt        int64    // time of the nodes' status; 0 until it arrives
 	nodes          []nodeView
-	reading        bool // some background data is still loading
+	isLoading      bool // some background data is still loading
 
 	Hub              bool // show the hub's buttons
 	Waiting, Notices []todo
@@ -73,7 +73,7 @@ func (t *todayView) IsReading() bool { return t.isPartial() && t.Problem == nil 
 
 // Every returns the page's reload interval in seconds.
 func (t *todayView) Every() int {
-	if t.reading || t.IsReading() {
+	if t.isLoading || t.IsReading() {
 		return 1
 	}
 	return 60
@@ -186,7 +186,7 @@ func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow)
 	for _, e := range events {
 		row := eventRow{At: e.atMs, Who: names.displayName(e.author.String()), Text: l.eventText(e.params, names)}
 		if e.refusal != risk.Accepted {
-			row.Text, row.Why = l.format(explain.Kind(e.params.Kind())), l.refusal(e.refusal.String())
+			row.Text, row.Why = l.format(explain.Kind(e.params.Kind())), l.refusalText(e.refusal.String())
 		}
 		rows = append(rows, row)
 	}
@@ -277,7 +277,7 @@ func (c *Console) todayPage(v *visit) error {
 		return err
 	}
 	page.Hub = isHub
-	tasks.silent = silentNodes(page.nodes)
+	tasks.downNodes = downNodes(page.nodes)
 	inbox, notices := c.splitNotices(entries)
 	page.Waiting, page.Entries = mostUrgentRows(append(c.waitingRows(v, inbox, now), v.hubRows(&tasks)...)), v.allEntriesText(len(inbox)+tasks.count())
 	page.Notices = mostUrgentRows(c.waitingRows(v, notices, now))

@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// trialTimeoutSeconds limits how long nodes spend on a trial or on counting rule hits for the hub. Both
-// run as background tasks, so the limit can be generous.
+// trialTimeoutSeconds limits how long nodes spend on a trial or on counting rule hits for the hub.
+// Both run as background tasks, so the limit can be generous.
 const trialTimeoutSeconds = 300
 
 // trialView shows the result of a trial, which replays past payments against a rule set to see
@@ -58,8 +58,8 @@ type trialResult struct {
 	signURL string // URL of the page for signing the set, or empty
 }
 
-// tryRules starts a trial of a published rule set.
-func (c *Console) tryRules(v *visit) error {
+// startPublishedTrial starts a trial of a published rule set.
+func (c *Console) startPublishedTrial(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
@@ -198,8 +198,8 @@ type hitsView struct {
 	Refusals []string
 }
 
-// askHits asks the members how many of their payments matched each rule.
-func (c *Console) askHits(v *visit) error {
+// startHitCount asks the members how many of their payments matched each rule.
+func (c *Console) startHitCount(v *visit) error {
 	request := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: trialTimeoutSeconds}
 	text := v.translate("The nodes of the members are counting their payments.")
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {

@@ -37,7 +37,7 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
 	charts := &trialCharts{Key: []legendRow{{"stop", l.either("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
 		{"all", l.either("not known: ", "结果未知：") + explain.Many(unknown)}, {"main", l.either("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
-	charts.Ended = sharesSVG([]part{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Key)
+	charts.Ended = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Key)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
 	})
@@ -62,7 +62,7 @@ func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 }
 
 // sharesSVG draws parts as proportional segments of one bar.
-func sharesSVG(parts []part, legend []legendRow) template.HTML {
+func sharesSVG(parts []columnPart, legend []legendRow) template.HTML {
 	var label []string
 	for _, row := range legend {
 		label = append(label, row.Text)

@@ -17,8 +17,8 @@ import (
 const (
 	// displayedHours is the number of hours on the start page, including the current one.
 	displayedHours = 24
-	// baselineDays is the number of previous days that form the baseline. No hour is flagged until the
-	// node has that much history.
+	// baselineDays is the number of previous days that form the baseline. No hour is flagged until
+	// the node has that much history.
 	baselineDays = 7
 	// minExcess is how many stopped payments above the baseline it takes to flag an hour.
 	minExcess = 20
@@ -44,8 +44,8 @@ func newPastHours(counts *apiv1.CountPaymentsResponse, now time.Time) *pastHours
 	return p
 }
 
-// baselineReadyAt returns the time at which a full baseline becomes available, or zero if there are no
-// payments.
+// baselineReadyAt returns the time at which a full baseline becomes available, or zero if there are
+// no payments.
 func (p *pastHours) baselineReadyAt() int64 {
 	if p.oldestMs == 0 {
 		return 0
@@ -127,11 +127,11 @@ func (u *unusualHour) describe(l locale) (actual, baseline string) {
 }
 
 // link returns the URL of the hour's stopped payments.
-func (u *unusualHour) link() string { return stoppedLink(u.start, u.start+hourMillis, risk.StepUp) }
+func (u *unusualHour) link() string { return decisionsURL(u.start, u.start+hourMillis, risk.StepUp) }
 
-// stoppedLink returns the URL of the payments with the given advice or a stricter one. A zero toMs
+// decisionsURL returns the URL of the payments with the given advice or a stricter one. A zero toMs
 // leaves the period open-ended.
-func stoppedLink(fromMs, toMs int64, advice risk.Advice) string {
+func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 	query := url.Values{"from": {time.UnixMilli(fromMs).Format(time.RFC3339)}, "advice": {advice.String()}}
 	if toMs != 0 {
 		query.Set("to", time.UnixMilli(toMs).Format(time.RFC3339))
@@ -147,7 +147,7 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 		startMs := p.startMs + i*hourMillis
 		h, hour := p.hours[startMs], formatClock(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
-		hourColumn := column{Parts: stoppedParts(h.GetStepUp(), limited, h.GetDeny()),
+		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
 			Title: fmt.Sprintf(l.either("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.Many(h.GetStepUp()), explain.Many(limited), explain.Many(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.Below = hour
@@ -156,7 +156,7 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 			hourColumn.Mark = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
-		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.Many(h.Payments()), Parts: []part{{"all", h.Payments()}}})
+		all.Columns = append(all.Columns, column{Title: hour + " · " + explain.Many(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
 		if n := h.Stopped(); n > mostStopped {
 			busiestHour, mostStopped = startMs, n
 		}
@@ -168,8 +168,8 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 	return stopped, all
 }
 
-// periodStartText formats the start of the displayed period. That is yesterday, except from 23:00 on,
-// when it is midnight today.
+// periodStartText formats the start of the displayed period. That is yesterday, except from 23:00
+// on, when it is midnight today.
 func (l locale) periodStartText(begin int64) string {
 	if formatClock(begin) == "00:00" {
 		return l.either("00:00 today", "今日 00:00 ")

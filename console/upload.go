@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number and
-	// a note, take about half of that.
+	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number
+	// and a note, take about half of that.
 	maxUploadBytes = 256 << 20
 	// uploadPage is the only page that accepts files this large.
 	uploadPage = "report"
@@ -56,7 +56,8 @@ func discardBody(r *http.Request) {
 	}
 }
 
-// readFormFile reads the file in the named form field into memory. text is empty if no file was selected.
+// readFormFile reads the file in the named form field into memory. text is empty if no file was
+// selected.
 func (v *visit) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
 	tooLarge := func() error {
 		discardBody(v.Request)

@@ -30,12 +30,12 @@ type verificationReport struct {
 	Earlier          []earlierReport // newest first
 }
 
-func (r *verificationReport) isGood() bool { return len(r.Problems) == 0 }
+func (r *verificationReport) hasNoProblems() bool { return len(r.Problems) == 0 }
 
 // countUnverified returns how many entries of a ledger of the given size are unverified. Unless r
 // is a successful verification, that is all of them.
 func (r *verificationReport) countUnverified(size uint64) uint64 {
-	if r == nil || !r.Passed || !r.isGood() {
+	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return size
 	}
 	return size - min(size, r.Size)
@@ -44,12 +44,12 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 // auditSessionPeriod is how long a verification counts as part of the auditor's current session.
 const auditSessionPeriod = time.Hour
 
-// previousSession returns the ledger size and end time of the last successful verification before the
-// auditor's current session. News is shown from that point, so verifying again does not clear it.
-// If all verifications belong to this session, previousSession returns the oldest. It returns zeros if r
-// is not a successful verification.
+// previousSession returns the ledger size and end time of the last successful verification before
+// the auditor's current session. News is shown from that point, so verifying again does not clear
+// it. If all verifications belong to this session, previousSession returns the oldest. It returns
+// zeros if r is not a successful verification.
 func (r *verificationReport) previousSession(now time.Time) (size uint64, endedMs int64) {
-	if r == nil || !r.Passed || !r.isGood() {
+	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return 0, 0
 	}
 	size, endedMs = r.Size, r.EndedMS
@@ -134,7 +134,7 @@ func toProblem(err error) (p problem, isFinding bool) {
 
 // problemText describes a problem, naming the nodes and institutions at fault.
 func (l locale) problemText(p *problem) string {
-	nodes := l.nodesText(p.Accused)
+	nodes := l.formatNodes(p.Accused)
 	switch p.Kind {
 	case problemChanged:
 		return l.translate("%s: the ledger does not begin with the %d entries that were verified before. Its history was changed.", nodes, p.Number)
@@ -154,21 +154,21 @@ func (l locale) problemText(p *problem) string {
 	return l.translate("%s: there are signed checkpoints that contradict each other.", nodes)
 }
 
-// nodeText formats a node as "name (institution)".
-func (l locale) nodeText(node namedNode) string {
+// formatNode formats a node as "name (institution)".
+func (l locale) formatNode(node namedNode) string {
 	if node.Institution == "" {
 		return node.Name
 	}
 	return l.translate("%s (%s)", node.Name, node.Institution)
 }
 
-func (l locale) nodesText(nodes []namedNode) string {
+func (l locale) formatNodes(nodes []namedNode) string {
 	text := ""
 	for i, node := range nodes {
 		if i > 0 {
 			text += l.translate(", ")
 		}
-		text += l.nodeText(node)
+		text += l.formatNode(node)
 	}
 	return text
 }
@@ -256,7 +256,7 @@ func (r *verificationReport) Missing() (nodes []namedNode) {
 	return nodes
 }
 
-// conformanceReportPath is the file that holds the latest report.
+// reportFile is the file that holds the latest report.
 const reportFile = "report.json"
 
 func (r *verificationReport) save(dir string) error {

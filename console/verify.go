@@ -92,10 +92,10 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 		}
 	}
 	if lastReport != nil {
-		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.isGood(), v.nodesText(lastReport.Missing()), v.nodeText(lastReport.SignedBy), v.nodeResults(lastReport.Nodes)
+		page.Good, page.Missing, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), v.formatNodes(lastReport.Missing()), v.formatNode(lastReport.SignedBy), v.nodeResults(lastReport.Nodes)
 		page.Verdict, page.Checked = v.verificationVerdict(lastReport, lastReport.countUnverified(size), sizeErr == nil), v.verifiedAspects(lastReport)
 		for _, cosigner := range lastReport.Cosigned {
-			page.Cosigned = append(page.Cosigned, v.translate("%s at %s", v.nodeText(cosigner), formatTime(cosigner.AtMS)))
+			page.Cosigned = append(page.Cosigned, v.translate("%s at %s", v.formatNode(cosigner), formatTime(cosigner.AtMS)))
 		}
 		for _, p := range lastReport.Problems {
 			page.Problems = append(page.Problems, problemView{v.problemText(&p), p.Text, p.Evidence})
@@ -108,7 +108,7 @@ func (h *auditHandlers) verifyPage(v *visit) error {
 // mentions any nodes and newer entries that were not checked. unverifiedCount is meaningful only if
 // isSizeKnown is true.
 func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
-	if !r.isGood() {
+	if !r.hasNoProblems() {
 		return verdict{Text: l.translate("Something is wrong."), Why: l.either("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
 	}
 	result := verdict{Text: l.translate("Nothing is wrong."), Why: fmt.Sprintf(l.either("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.Many(r.Size), l.entryNumbers(r.Size))}
@@ -210,7 +210,7 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 	report.addResults(outcome, err, nodes, h.node.Profile().HTTP)
 	report.EndedMS = wallclock.Now().UnixMilli()
 	if lastReport, err := loadLastReport(h.resultsDir); err == nil && lastReport != nil {
-		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.isGood()}}, lastReport.Earlier...)
+		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.hasNoProblems()}}, lastReport.Earlier...)
 		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]
 	}
 	return errors.Join(report.saveEvidence(h.resultsDir, outcome.Alarms), report.save(h.resultsDir))
@@ -237,14 +237,14 @@ func (h *auditHandlers) verifyCSV(v *visit) error {
 	table := [][]string{{v.translate("Verified at"), v.translate("Ledger"), v.translate("Entries verified before"), v.translate("Ledger size"), v.translate("Root"), v.translate("Signed by"), v.translate("Node"), v.translate("Institution"),
 		v.translate("Ledger size of the node"), v.translate("Records"), v.translate("Result"), v.translate("Details")}}
 	add := func(node, institution, size, records, result, details string) {
-		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, v.nodeText(report.SignedBy), node, institution, size, records, result, details})
+		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, v.formatNode(report.SignedBy), node, institution, size, records, result, details})
 	}
 	for _, n := range report.Nodes {
 		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), v.word(n.Answer), n.Error)
 	}
 	for _, p := range report.Problems {
 		if p.Kind != problemNode { // already listed in the nodes' rows
-			add(v.nodesText(p.Accused), "", "", "", v.problemText(&p), p.Text)
+			add(v.formatNodes(p.Accused), "", "", "", v.problemText(&p), p.Text)
 		}
 	}
 	return v.sendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)

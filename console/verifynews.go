@@ -46,21 +46,21 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 }
 
 // findNewest returns the newest entries of a ledger of the given size. Entries with many listings
-// are slow to read. After startWait, findNewest falls back to the cached entries, or to nil if they
-// are too old.
+// are slow to read. After startPageWait, findNewest falls back to the cached entries, or to nil if
+// they are too old.
 func (h *auditHandlers) findNewest(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.previousSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
 		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestMaxAge
 	}
-	newest := h.newest.value()
+	newest := h.newestCache.value()
 	if !isUsable(newest) || newest.size != size {
-		newest, _ = h.newest.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
+		newest, _ = h.newestCache.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
 			ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 			defer cancel()
 			return h.readNewest(ctx, verifiedCount), nil
-		})(startWait)
+		})(startPageWait)
 	}
 	if !isUsable(newest) {
 		return nil
@@ -119,19 +119,19 @@ func (v *visit) verificationTask(lastReport *verificationReport, size uint64) *t
 	}
 	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.Missing()
 	switch {
-	case !lastReport.Passed || !lastReport.isGood():
+	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
 		task.Text = v.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
 	case len(missing) > 0:
-		task.Kind, task.Text = v.either("Node", "节点"), fmt.Sprintf(v.either("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), v.nodesText(missing[:1]))
+		task.Kind, task.Text = v.either("Node", "节点"), fmt.Sprintf(v.either("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), v.formatNodes(missing[:1]))
 		if len(missing) > 1 {
 			task.Text = v.withCount(phrase{"Verify %d nodes again: their copies could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
 		}
 	default:
 		return nil
 	}
-	task.Details = []string{fmt.Sprintf(v.either("last verification: %s", "上次核验：%s"), v.relative(time.UnixMilli(lastReport.EndedMS), v.now()))}
+	task.Details = []string{fmt.Sprintf(v.either("last verification: %s", "上次核验：%s"), v.relativeTime(time.UnixMilli(lastReport.EndedMS), v.now()))}
 	return task
 }
 
@@ -150,18 +150,18 @@ func (v *visit) ledgerNews(lastReport *verificationReport, newest *newestEntries
 		endedAt := time.UnixMilli(endedMS)
 		switch age := now.Sub(endedAt); {
 		case age > 24*time.Hour:
-			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relative(endedAt, now))
+			period = fmt.Sprintf(v.either("since the last verification (%s)", "上次核验（%s）以来"), v.relativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relative(endedAt, now))
+			period += fmt.Sprintf(v.either(", and so since the last verification (%s)", "（包括上次核验 %s 以来）"), v.relativeTime(endedAt, now))
 		}
 	}
-	news := &entryCounts{}
+	categories := &entryCounts{}
 	for _, line := range newest.lines {
-		news.add(line.Kind, line.Refusal != "")
+		categories.add(line.Kind, line.Refusal != "")
 	}
-	usualParts := slices.Concat(v.ruleNews(news),
-		v.countNews(news.institutions, phrase{"%d steps in admissions", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
-		v.countNews(news.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
+	usualParts := slices.Concat(v.ruleNews(categories),
+		v.countNews(categories.institutions, phrase{"%d steps in admissions", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
+		v.countNews(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
 	return v.newNewsLine(fmt.Sprintf(v.either("The ledger was as usual %s", "%s账本情况正常"), period),
-		fmt.Sprintf(v.either("The ledger was not as usual %s", "%s账本有异常"), period), slices.Concat(v.largeReports(newest, reporterNames), v.unusualNews(news)), usualParts)
+		fmt.Sprintf(v.either("The ledger was not as usual %s", "%s账本有异常"), period), slices.Concat(v.largeReports(newest, reporterNames), v.unusualNews(categories)), usualParts)
 }

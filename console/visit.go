@@ -127,8 +127,8 @@ func (v *visit) redirect(page string) error {
 // show renders the named template with a translated title.
 func (v *visit) show(status int, name, title, sharedURL string, page any) error {
 	c := v.console
-	pageFrame := frame{Root: "/" + c.guard.secret, Language: v.tag(), Title: v.translate(title), SharedAddress: sharedURL,
-		Institution: cmp.Or(c.node.Profile().Institution, c.role), Practice: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuNumbers(v.Context()), News: v.news, Page: page,
+	pageFrame := frame{Root: "/" + c.guard.secret, Language: v.languageTag(), Title: v.translate(title), SharedAddress: sharedURL,
+		Institution: cmp.Or(c.node.Profile().Institution, c.role), Practice: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(v.Context()), News: v.news, Page: page,
 		path: strings.TrimPrefix(v.URL.Path, "/"), query: v.URL.Query()}
 	pageFrame.At, pageFrame.Tab = c.findMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.findRelatedEntry(v, pageFrame.path)
@@ -159,11 +159,11 @@ func nodeLabel(n Node) string {
 }
 
 func httpStatus(err error) int {
-	call, fromNode := errors.AsType[*client.CallError](err)
+	call, isCallError := errors.AsType[*client.CallError](err)
 	switch {
 	case errors.Is(err, errNoPage), errors.Is(err, errNoPartnerRecord):
 		return http.StatusNotFound
-	case fromNode && call.Temporary():
+	case isCallError && call.Temporary():
 		return http.StatusBadGateway
 	}
 	return http.StatusBadRequest

@@ -40,7 +40,8 @@ func entryDeadline(e *apiv1.InboxEntry) int64 {
 	return e.DueMs
 }
 
-// effectiveDeadline returns the entry's deadline or, if it has none, a default that depends on its kind.
+// effectiveDeadline returns the entry's deadline or, if it has none, a default that depends on its
+// kind.
 func effectiveDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
 	return cmp.Or(entryDeadline(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
 }
