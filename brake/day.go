@@ -8,9 +8,10 @@ import (
 	"sync/atomic"
 )
 
-// DayCounter counts the payments of known payers on the first day of a rule set, and detects rules
-// that stop too many of them. Such rules are "blamed". A DayCounter is safe for concurrent use. A
-// payment that passes costs one atomic addition.
+// DayCounter counts payments on the first day of a rule set, and detects rules that stop too many
+// of them. Such rules are "blamed". It counts only known payers, who have paid before.
+//
+// A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 

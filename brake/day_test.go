@@ -95,7 +95,7 @@ func TestPaymentsToNinePayeesDoNotTripTheBrake(t *testing.T) {
 	counter := NewDayCounter(onePercent)
 	for range 100_000 {
 		if blamed := counter.Add(rng.Uint64(), 1+rng.Uint64N(9), []string{"good"}); blamed != nil {
-			t.Fatalf("braked: %v", blamed)
+			t.Fatalf("got blamed rules %v, want none", blamed)
 		}
 	}
 	if blamed := counter.Add(rng.Uint64(), 10, []string{"good"}); !slices.Equal(blamed, []string{"good"}) {
@@ -186,14 +186,14 @@ func TestOtherRulesCanBeBlamedLater(t *testing.T) {
 
 func TestSetWithAHighBoundMayStopManyPayments(t *testing.T) {
 	if blamed := runRules(t, NewDayCounter(300_000), 1, 20_000, ruleShare{"wave", 0.28}); blamed != nil {
-		t.Errorf("%v is blamed although the set may stop 30%%", blamed)
+		t.Errorf("stop limit 30%%: got blamed rules %v, want none", blamed)
 	}
 	if blamed := runRules(t, NewDayCounter(300_000), 1, 1000, ruleShare{"wave", 1}); blamed == nil {
-		t.Error("a set that may stop 30% refuses everything, and is not braked")
+		t.Error("a rule that stops everything was not blamed under a limit of 30%")
 	}
 	for _, bound := range []uint32{1_000_000, 1<<32 - 1} {
 		if blamed := runRules(t, NewDayCounter(bound), 1, 1000, ruleShare{"wave", 1}); blamed != nil {
-			t.Errorf("%v is blamed although the set may stop everything", blamed)
+			t.Errorf("no stop limit: got blamed rules %v, want none", blamed)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 		t.Errorf("%d of %d payers are known in a table with twice as many places", n, 1<<15)
 	}
 	if n := countKnown(1<<20, 1<<21); n > 0 {
-		t.Errorf("%d payers are known that were never added", n)
+		t.Errorf("got %d false positives, want 0", n)
 	}
 	for key := uint64(1 << 30); key < 1<<30+1<<18; key++ {
 		payers.Add(key)
@@ -49,7 +49,7 @@ func TestPayersAreKeptUntilTheTableIsFull(t *testing.T) {
 func TestMergeAndForget(t *testing.T) {
 	known, other := NewPayers(1000), NewPayers(1000)
 	if !known.IsEmpty() || known.Places() != other.Places() {
-		t.Error("a new table has payers, or another size")
+		t.Error("want new tables to be empty and of equal size")
 	}
 	for key := range uint64(200) {
 		[]*Payers{known, other}[key%2].Add(key)
@@ -81,7 +81,7 @@ func TestKeyDependsOnKindAndToken(t *testing.T) {
 	}
 	// Keys are persisted, so they must never change.
 	if key := KeyOf(risk.KindCard, &token); key != 0xc191bc828f32fc57 {
-		t.Errorf("the key of a card is now %#x", key)
+		t.Errorf("got key %#x, want the frozen value", key)
 	}
 }
 
@@ -89,7 +89,7 @@ func encodePayers(t testing.TB, payers *Payers) []byte {
 	t.Helper()
 	var file bytes.Buffer
 	if n, err := payers.WriteTo(&file); err != nil || n != int64(file.Len()) {
-		t.Fatalf("%d bytes, %v", n, err)
+		t.Fatalf("WriteTo returned %d, %v", n, err)
 	}
 	return file.Bytes()
 }
@@ -105,7 +105,7 @@ func TestReadPayersReturnsTheWrittenTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !slices.Equal(decoded.fingerprints, payers.fingerprints) {
-			t.Errorf("a table with %d places has changed after it was written and read", slots)
+			t.Errorf("%d slots: the table changed in a round trip", slots)
 		}
 	}
 }
@@ -156,7 +156,7 @@ func FuzzReadPayers(f *testing.F) {
 		}
 		decoded, err := ReadPayers(bytes.NewReader(encodePayers(t, payers)))
 		if err != nil || !decoded.Has(3) {
-			t.Errorf("a table that was read cannot be written and read again: %v", err)
+			t.Errorf("round trip failed: %v", err)
 		}
 	})
 }

@@ -108,7 +108,7 @@ func TestTotalsSinceLaunchCountEachPaymentOnce(t *testing.T) {
 func TestWalletHasNoChangeIfItWasNamedOnSomeDaysOnly(t *testing.T) {
 	m := mustReport(t, "2026-12", newDay("2026-11-01", walletFigure("", "TH", 9, 9)), newDay("2026-11-02", walletFigure("kplus", "TH", 9, 9)), newDay("2026-12-01", walletFigure("kplus", "TH", 9, 9)))
 	if wallet, total := m.ForeignWallets[0], m.AllForeignWallets[0]; wallet.Of != "kplus" || wallet.Change != nil || total.Change == nil || *total.Change != (Change{}) {
-		t.Errorf("the wallet has %+v, and all wallets have %+v", wallet, total)
+		t.Errorf("got wallet %+v and total %+v, want a change only for the total", wallet, total)
 	}
 	if note := m.WalletTable(English).Note; !strings.Contains(note, "only some days") {
 		t.Errorf("got unexpected note %q", note)

@@ -158,7 +158,7 @@ func TestReportHasAveragesChangesAndYearSums(t *testing.T) {
 			m := mustReport(t, c.month, c.days...)
 			c.want.Currency, c.want.Days = "CNY", c.closedDays
 			if len(m.All) != 1 || m.Closed != c.closedDays || m.Days != c.daysInMonth {
-				t.Fatalf("%d of %d days are closed, and there are %d lines", m.Closed, m.Days, len(m.All))
+				t.Fatalf("got %d of %d days closed and %d lines", m.Closed, m.Days, len(m.All))
 			}
 			got := m.All[0]
 			if (got.Change == nil) != (c.want.Change == nil) || got.Change != nil && *got.Change != *c.want.Change {
@@ -195,7 +195,7 @@ func TestChangeNeedsTheSameInstitutionsInBothMonths(t *testing.T) {
 		}
 		for _, line := range m.By {
 			if line.Of == "a" && (line.Change == nil || line.Change.Count != 1000 || line.Daily.Count != 20) {
-				t.Errorf("%s: the institution has %+v, %+v", c.name, line.Change, line.Daily)
+				t.Errorf("%s: institution a: got change %+v and daily average %+v", c.name, line.Change, line.Daily)
 			}
 		}
 	}
@@ -363,7 +363,7 @@ func TestPageShowsFractionalAverageAndKnownFigures(t *testing.T) {
 	_, knownSection, _ := strings.Cut(page.String(), "<h2>Risk control</h2>")
 	head, _, _ := strings.Cut(knownSection, "</thead>")
 	if strings.Count(head, "<th") != 3 || !strings.Contains(head, ">Number</th>") { // two columns plus <thead>
-		t.Errorf("the table about risk control has the head %s", head)
+		t.Errorf("risk control table: got header %s, want two columns", head)
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IDs of inbox entries. ownEntryID covers the institution's own nodes. membersEntryID exists only
-// at the hub and covers all institutions that report to it.
+// IDs of inbox entries. ownEntryID covers the institution's own nodes. membersEntryID covers all
+// institutions, and exists only at the hub, which publishes the rules.
 const (
 	ownEntryID     = "rules-braked"
 	membersEntryID = "members-braked"

@@ -191,7 +191,7 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 				b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 			})
 			if !node.stopPayments(0, 20, "large") || node.Alarm() == nil {
-				t.Fatalf("nothing is braked; %v", node.Alarm())
+				t.Fatalf("want a braked rule and an alarm, got alarm %v", node.Alarm())
 			}
 			node.changeRules(c.change)
 			for _, restarted := range []bool{false, true} {
@@ -217,7 +217,7 @@ func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 	}
 	node.changeRules(activateSecondSet)
 	if !node.stopPayments(0, 20, "large") {
-		t.Fatal("nothing is braked")
+		t.Fatal("no rule was braked")
 	}
 	wantComparedWithFirstSet := func(step string, braked bool) {
 		t.Helper()
@@ -231,7 +231,7 @@ func TestBrakedRuleIsComparedInLaterSets(t *testing.T) {
 	})
 	wantComparedWithFirstSet("the next set", false)
 	if !node.stopPayments(20, 40, "large") {
-		t.Error("the same mistake is not found again")
+		t.Error("the same rule was not braked in the next set")
 	}
 	node.stop()
 	node.now = node.now.Add(30 * time.Hour)
@@ -314,7 +314,7 @@ func TestKnownPayersSurviveCrash(t *testing.T) {
 	}
 	node.start()
 	if !node.stopPayments(0, 20, "new") {
-		t.Error("the payers are forgotten, so nothing is braked")
+		t.Error("the known payers were lost in the crash")
 	}
 }
 
@@ -334,7 +334,7 @@ func TestDamagedPayersFileIsReplaced(t *testing.T) {
 		node.log.Reset()
 		node.start()
 		if !strings.Contains(node.log.String(), "starts without known payers") {
-			t.Errorf("%.20q: the log says %s", damaged, &node.log)
+			t.Errorf("%.20q: got log %s, want a warning", damaged, &node.log)
 		}
 		node.stop()
 	}
@@ -353,7 +353,7 @@ func TestInstitutionCanSwitchBrake(t *testing.T) {
 		b.Rules, b.FormerSet, b.ActiveSince = []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, newRuleSet(1, "large"), node.now.UnixMilli()
 	})
 	if !node.stopPayments(0, 20, "new") {
-		t.Fatal("nothing is braked")
+		t.Fatal("no rule was braked")
 	}
 	if _, err := node.SwitchBrake(ctx, &apiv1.SwitchBrakeRequest{RulesVersion: 3, Off: true}); err == nil {
 		t.Error("the brake can be switched off for a set that is not active")
@@ -393,7 +393,7 @@ func TestHubRecordsBrakedRulesOfMembers(t *testing.T) {
 		{"wallet", 2, []string{"new", "new"}, false, "[large new] 2"},
 	} {
 		if err := sendReport(c.from, c.version, c.rules...); (err != nil) != c.wantErr {
-			t.Errorf("%s reports %v of set %d: %v", c.from, c.rules, c.version, err)
+			t.Errorf("%s reports %v of set %d: unexpected result %v", c.from, c.rules, c.version, err)
 		}
 		if e := node.box.Get("members-braked"); fmt.Sprint(e.GetRules(), " ", e.GetCount()) != c.want {
 			t.Errorf("after %s: the entry has %v of %d institutions, want %s", c.from, e.GetRules(), e.GetCount(), c.want)
@@ -401,6 +401,6 @@ func TestHubRecordsBrakedRulesOfMembers(t *testing.T) {
 	}
 	node.env.Config.Reporter = risk.ID{8}.String()
 	if sendReport("bank", 2, "large") == nil {
-		t.Error("a node that is not the hub's accepts the report")
+		t.Error("a node outside the hub accepted the report")
 	}
 }

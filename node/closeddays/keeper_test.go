@@ -114,7 +114,7 @@ func TestDayIsReplicatedToSiblingAndHub(t *testing.T) {
 func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
 	k, memberCtx := newTestNodes(t)["one"], callerContext(t, "member", identity.RoleMember)
 	if _, err := k.KeepDays(memberCtx, newDay("2026-12-05", noon)); status.Code(err) != codes.InvalidArgument {
-		t.Errorf("a day that is not over: %v", err)
+		t.Errorf("unfinished day: got %v, want InvalidArgument", err)
 	}
 	for _, c := range []struct {
 		closedAt time.Time
@@ -125,7 +125,7 @@ func TestDayIsClosedOnceAndOnlyWhenOver(t *testing.T) {
 		}
 	}
 	if _, err := k.KeepDays(callerContext(t, "other", identity.RoleNode), newDay("2026-12-03", noon)); status.Code(err) != codes.FailedPrecondition {
-		t.Errorf("a day of another institution: %v", err)
+		t.Errorf("another institution's day: got %v, want FailedPrecondition", err)
 	}
 }
 

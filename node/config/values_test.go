@@ -112,13 +112,13 @@ func TestHugeConfigIsRefusedQuickly(t *testing.T) {
 	path := writeConfig(t, validConfig+keys)
 	start := time.Now()
 	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "is set twice") {
-		t.Errorf("10,000 keys: %v", err)
+		t.Errorf("10,000 duplicate keys: got %v, want a duplicate key error", err)
 	}
 	if err := os.Truncate(path, 1<<40); err != nil {
 		t.Skip(err) // the file system lacks sparse files
 	}
 	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "at most 262144 are read") {
-		t.Errorf("a terabyte: %v", err)
+		t.Errorf("1 TB file: got %v, want a size error", err)
 	}
 	if elapsed := time.Since(start); elapsed > 10*time.Second {
 		t.Errorf("took %v, want at most 10s", elapsed)

@@ -140,7 +140,7 @@ func TestTypeErrorIdentifiesField(t *testing.T) {
 				}
 			}
 			if err := json.NewDecoder(resp.Body).Decode(&gotErr); err != nil || resp.StatusCode != 400 || gotErr.Code != "invalid_argument" || len(gotErr.Details) != 1 {
-				t.Fatalf("%d %+v, %v", resp.StatusCode, gotErr, err)
+				t.Fatalf("got status %d, body %+v, error %v; want a 400 with one detail", resp.StatusCode, gotErr, err)
 			}
 			if !strings.HasPrefix(gotErr.Message, c.field+": "+c.want) || gotErr.Details[0].Debug.FieldViolations[0].Field != c.field {
 				t.Errorf("got unexpected error %+v", gotErr)
@@ -162,7 +162,7 @@ func FuzzRequestBodies(f *testing.F) {
 		resp := httptest.NewRecorder()
 		h.ServeHTTP(resp, request)
 		if code := resp.Code; code != 200 && code != 400 && code != 429 || !json.Valid(resp.Body.Bytes()) {
-			t.Errorf("%d %s", code, resp.Body)
+			t.Errorf("got status %d, body %s", code, resp.Body)
 		}
 	})
 }

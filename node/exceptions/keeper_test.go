@@ -80,7 +80,7 @@ func TestNodesConvergeToSameExceptions(t *testing.T) {
 				t.Errorf("the first node lists\n%sthe second node lists\n%s", nodeA.formatOverrides(), nodeB.formatOverrides())
 			}
 			if fetched := nodeA.fetchFrom(nodeB) + nodeB.fetchFrom(nodeA); fetched != 0 {
-				t.Errorf("%d tokens were fetched, although both nodes have the same exceptions", fetched)
+				t.Errorf("got %d tokens fetched after convergence, want 0", fetched)
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func TestOnlyLastFrameOfExceptionsFileMayBeDamaged(t *testing.T) {
 			node.addException(risk.KindPhone, phones[2], risk.Deny)
 			node.log.Reset()
 			if err := node.open(); err != nil || node.log.Len() > 0 {
-				t.Fatalf("after a further change: %v; the log says %q", err, node.log.String())
+				t.Fatalf("after another change: got error %v and log %q, want neither", err, node.log.String())
 			}
 			for i, phone := range phones {
 				want := "deny"
@@ -163,7 +163,7 @@ func TestExceptionsFileDoesNotGrowWithEachChange(t *testing.T) {
 		node.file.rewriteThreshold = min(node.file.rewriteThreshold, 2000)
 	}
 	if node.file.size > 2100 {
-		t.Errorf("the file has %d bytes for two exceptions", node.file.size)
+		t.Errorf("got a file of %d bytes for two exceptions, want it compacted", node.file.size)
 	}
 	if err := node.open(); err != nil {
 		t.Fatal(err)
@@ -183,7 +183,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 	for name, call := range map[string]func(context.Context, *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error){
 		"put": keeper.PutOverrides, "remove": keeper.RemoveOverrides} {
 		if response, err := call(t.Context(), batch); err != nil || response.Changed != 0 {
-			t.Errorf("%s changed %d (%v)", name, response.GetChanged(), err)
+			t.Errorf("%s: got %d changes (%v), want 0", name, response.GetChanged(), err)
 		}
 	}
 	if verdict := node.checkPayee("phone", "+8613800138000"); verdict.Advice != risk.Allow || len(verdict.Reasons) != 1 {
@@ -191,7 +191,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 	}
 	node.removeException(manual)
 	if response, err := keeper.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
-		t.Errorf("after the manual exception was removed, put changed %d (%v)", response.GetChanged(), err)
+		t.Errorf("after removing the manual exception: got %d changes (%v), want 1", response.GetChanged(), err)
 	}
 }
 
@@ -268,7 +268,7 @@ func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 	node := newTestNode(t)
 	tokens, emptySums := node.copyOverrides(nil)
 	if fetched, sums := node.copyOverrides(emptySums); tokens+fetched != 0 || len(emptySums) != 1<<bucketBits || sums != nil {
-		t.Errorf("without exceptions: %d and %d tokens, %d and %d checksums", tokens, fetched, len(emptySums), len(sums))
+		t.Errorf("without exceptions: got %d and %d tokens, %d and %d checksums", tokens, fetched, len(emptySums), len(sums))
 	}
 	exception := node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
 	node.addException(risk.KindPhone, "+8613800138001", risk.Deny)
@@ -278,7 +278,7 @@ func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 	}
 	node.removeException(exception)
 	if tokens, newSums := node.copyOverrides(bothSums); tokens != 0 || len(newSums) == 0 {
-		t.Errorf("after a removal: %d tokens and %d checksums", tokens, len(newSums))
+		t.Errorf("after a removal: got %d tokens and %d checksums, want only checksums", tokens, len(newSums))
 	}
 	if tokens, _ := node.copyOverrides(nil); tokens != 1 {
 		t.Errorf("got %d tokens for a new copy, want 1", tokens)

@@ -219,10 +219,10 @@ func TestConfirmedImportBecomesBaseline(t *testing.T) {
 		}
 	}
 	if unusual, entryID := service.importList(t, "b", 1000, 300, true); !unusual || entryID != "" {
-		t.Errorf("another list: unusual %t, with an entry %q although it was confirmed before", unusual, entryID)
+		t.Errorf("import confirmed in advance: got unusual = %t and entry %q, want true and no entry", unusual, entryID)
 	}
 	if unusual, _ := service.importList(t, "b", 1000, 300, false); unusual {
-		t.Error("a list that was confirmed before its import is unusual")
+		t.Error("an import confirmed in advance was not used as a baseline")
 	}
 	service.importList(t, "", 1000, 300, true)
 	if unusual, _ := service.importList(t, "", 1000, 300, false); !unusual {

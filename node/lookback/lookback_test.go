@@ -240,7 +240,7 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 	}
 	node.keeper.backlog.add(node.Store.Head().Size, false, changes)
 	if node.keeper.backlog.keys != nil {
-		t.Errorf("the backlog holds %d tokens", len(node.keeper.backlog.keys))
+		t.Errorf("got %d tokens in the backlog, want none", len(node.keeper.backlog.keys))
 	}
 	node.searchOnce()
 	node.wantAlerts(0, "listed T-1 allow step_up")
@@ -338,7 +338,7 @@ func TestSearchWaitsForOtherNodes(t *testing.T) {
 	node.reportPhones(node.Members[0], 1, "13800000001")
 	<-alertAdded
 	if elapsed := time.Since(started); elapsed < searchDelay {
-		t.Fatalf("the alert came after %v", elapsed)
+		t.Fatalf("got the alert after only %v, want at least searchDelay", elapsed)
 	}
 }
 

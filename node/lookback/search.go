@@ -202,9 +202,10 @@ func (e *examiner) buildQuery(note *store.Note) {
 // compare returns an alert for each listing that was added, became stricter, or was lifted since
 // the note was written.
 //
-// There is no alert if a listing became milder or expired, since the original answer included the
-// expiry date. There is also none if a listing's advice merely rose back to the advice of the
-// original answer, unless its risk level rose too.
+// There is no alert if a listing became milder. There is none for an expired listing either,
+// because the original answer included the expiry date. If a listing's advice merely rose back to
+// the advice of the original answer, there is an alert only if its risk level became more severe
+// too.
 func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {

@@ -217,7 +217,7 @@ func (node *testNode) wantAlerts(cursor uint64, want ...string) uint64 {
 	for _, alert := range node.alerts(cursor) {
 		got = append(got, alert.What+" "+alert.TransactionId+" "+alert.AdviceThen+" "+alert.AdviceNow)
 		if alert.Cursor <= cursor {
-			node.t.Errorf("cursor %d comes after %d", alert.Cursor, cursor)
+			node.t.Errorf("got cursor %d, want more than %d", alert.Cursor, cursor)
 		}
 		cursor = alert.Cursor
 	}

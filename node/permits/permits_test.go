@@ -92,6 +92,6 @@ func TestPermitsAreListedByAcquirerAndProduct(t *testing.T) {
 		}
 	}
 	if _, err := s.ListPermits(t.Context(), &apiv1.ListPermitsRequest{Product: "apps"}); err == nil || !strings.Contains(err.Error(), `there is no "apps"; use one of `) {
-		t.Errorf("an unknown product: %v", err)
+		t.Errorf("unknown product: got unexpected result %v", err)
 	}
 }

@@ -150,7 +150,7 @@ func TestPageHasSameStatesAsListings(t *testing.T) {
 		service.At = service.At.AddDate(0, 0, days)
 		page, err := service.findPage(t.Context(), &apiv1.FindListingsRequest{Ended: true}, maxPageReads)
 		if err != nil || len(page.Listings) != 4 || page.Next != "" {
-			t.Fatalf("%v, %v", page, err)
+			t.Fatalf("got unexpected page %v, %v", page, err)
 		}
 		for _, l := range page.Listings {
 			resp, err := service.Listings(t.Context(), &apiv1.ListingsRequest{Kind: l.Kind, Tokens: []*apiv1.AskedListing{{Token: l.Token}}})
@@ -226,7 +226,7 @@ func TestInvalidCursorIsRefused(t *testing.T) {
 	service.reportListings(service.Members[0], listingSpec{subject: 1}, listingSpec{subject: 2}, listingSpec{subject: 3, kind: risk.KindWallet})
 	page, err := service.findPage(t.Context(), &apiv1.FindListingsRequest{Limit: 1, Kind: "phone"}, maxPageReads)
 	if err != nil || page.Next == "" {
-		t.Fatalf("%v, %v", page, err)
+		t.Fatalf("got unexpected page %v, %v", page, err)
 	}
 	for i := range page.Next {
 		damaged := page.Next[:i] + string('A'+(page.Next[i]-'A'+1)%26) + page.Next[i+1:]

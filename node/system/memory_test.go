@@ -32,12 +32,12 @@ func TestMemoryReturnsTheSmallestLimit(t *testing.T) {
 func TestStateLargerThanTheMemoryIsRefused(t *testing.T) {
 	checkMemory := NewMemoryCheck(2 << 30)
 	if err := checkMemory(90_000_000); err != nil {
-		t.Errorf("90 million identifiers in 2 GB: %v", err)
+		t.Errorf("90 million identifiers in 2 GB: got %v, want nil", err)
 	}
 	if err := checkMemory(100_000_000); err == nil || !strings.Contains(err.Error(), "need more than 2162 MB of memory, but this node may use only 2048 MB") {
-		t.Errorf("100 million: %v", err)
+		t.Errorf("100 million identifiers in 2 GB: got %v, want a memory error", err)
 	}
 	if err := NewMemoryCheck(0)(100_000_000); err != nil {
-		t.Errorf("an unknown amount of memory: %v", err)
+		t.Errorf("unknown limit: got %v, want nil", err)
 	}
 }

@@ -92,7 +92,7 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	return slices.ContainsFunc(affected, func(b *rules.RulesWithMissingFacts) bool { return b.MayHaveStopped(r.query.Facts()) })
 }
 
-// mayHaveNewException reports whether the institution has since added an override for an IP range
+// mayHaveNewException reports whether the institution has since added an exception for an IP range
 // or domain that the stored tokens cannot be matched against.
 func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 	if set := r.checker.Load().Exceptions(); set != r.exceptions {

@@ -43,7 +43,7 @@ func BenchmarkTrial(b *testing.B) {
 			b.Fatal(err)
 		}
 		if result := trial.Result(); result.Reach.Payments.Payments != answerCount || result.Stopped.All.All.Payments != answerCount/20 {
-			b.Fatalf("%v payments, %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
+			b.Fatalf("got %v payments and %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
 		}
 		var memory runtime.MemStats
 		runtime.GC()

@@ -66,14 +66,14 @@ func (c Crowd) Hits(result *apiv1.HitsResult, fromMillis int64) {
 
 // blurReach anonymizes the description of the payments covered. It hides node names and the exact
 // time of the oldest payment.
-func (c Crowd) blurReach(result *apiv1.Reach, fromMillis int64) {
-	c.blurCount(result.Payments)
-	result.LeftOut = result.LeftOut / roundTo * roundTo
-	if result.Cut == "" {
-		result.FromMs = fromMillis
+func (c Crowd) blurReach(reach *apiv1.Reach, fromMillis int64) {
+	c.blurCount(reach.Payments)
+	reach.LeftOut = reach.LeftOut / roundTo * roundTo
+	if reach.Cut == "" {
+		reach.FromMs = fromMillis
 	}
-	result.FromMs = (result.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis
-	for _, missing := range result.Missing {
+	reach.FromMs = (reach.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis
+	for _, missing := range reach.Missing {
 		missing.Name = "a node"
 	}
 }

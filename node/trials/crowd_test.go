@@ -55,15 +55,15 @@ func TestCountIsRepeatableAndInexact(t *testing.T) {
 		crowd.blurCount(a)
 		crowd.blurCount(b)
 		if !proto.Equal(a, b) {
-			t.Fatalf("%d payments are reported as %v and %v", n, a, b)
+			t.Fatalf("%d payments: got %v and %v, want equal results", n, a, b)
 		}
 		if a.Payments%roundTo != 0 || len(a.Payees) > 0 || a.Sum != 0 {
-			t.Fatalf("%d payments are reported as %v", n, a)
+			t.Fatalf("%d payments: got %v, want a rounded count without details", n, a)
 		}
 		reported[a.Payments]++
 	}
 	if len(reported) < 10 {
-		t.Errorf("400 counts are reported as %d numbers: %v", len(reported), reported)
+		t.Errorf("400 counts: got %d distinct results, want at least 10: %v", len(reported), reported)
 	}
 	if otherCount := newCount(2_000, 100); true {
 		Crowd{Secret: []byte("of another")}.blurCount(otherCount)

@@ -29,7 +29,7 @@ type Inbox interface {
 type networkRefusals struct {
 	inbox    Inbox
 	records  *shared.Set
-	requests chan chan struct{} // each channel received is closed after the next update
+	requests chan chan struct{} // callers waiting for an update; closed when it is done
 
 	mu       sync.Mutex
 	failures map[string]memberFailure // by institution

@@ -162,7 +162,7 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	result := node.tryPolicy(makeLenient, outcomes...)
 	node.wantCounts("a milder policy", result, 0, 2, 0)
 	if all := result.Released.All; all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || result.Reach.Payments.Payments != 3 || result.Passing.Payments != 1 {
-		t.Errorf("a milder policy: %v", result)
+		t.Errorf("milder policy: got unexpected result %v", result)
 	}
 	node.wantCounts("the active policy", node.tryPolicy(makeStrict), 0, 0, 0)
 
@@ -171,7 +171,7 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	result = node.tryPolicy(makeStrict, newOutcome("good-2", "confirmed_good", node.At.UnixMilli()))
 	node.wantCounts("a stricter policy", result, 3, 0, 0) // includes the answers given under the old policy
 	if result.Stopped.All.ConfirmedGood.Payments != 1 || len(result.Examples) != 3 || result.Examples[0].TransactionId != "good-2" || result.Examples[0].Advice != "step_up" {
-		t.Errorf("a stricter policy: %v", result)
+		t.Errorf("stricter policy: got unexpected result %v", result)
 	}
 }
 

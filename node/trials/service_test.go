@@ -140,7 +140,7 @@ func TestMemberTriesPolicyForHub(t *testing.T) {
 	}
 	list, err := node.service.ListQuestions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListQuestionsRequest{ThisNode: true})
 	if err != nil || len(list.Questions) != 1 || !bytes.Equal(list.Questions[0].Policy, policy) || len(list.Questions[0].Hash) != 32 {
-		t.Error("the member's list of questions:", list, err)
+		t.Error("got unexpected questions:", list, err)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Trial compares a candidate rule set with the active set by applying both to recorded payments.
-// Advice that came from listings or local overrides is kept as recorded. A Trial is not safe for
+// Advice from listings or exceptions (local overrides) is kept as recorded. A Trial is not safe for
 // concurrent use.
 type Trial struct {
 	payments

@@ -110,7 +110,7 @@ func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 		t.Errorf("stopped: %s\nwant     %s", got, want)
 	}
 	if got := formatChange(result.Released); got != "0" {
-		t.Errorf("released: %s", got)
+		t.Errorf("released: got %s, want 0", got)
 	}
 	reversed := runTrial(t, New(candidate, active, 5, withoutCounters(t)), []*apiv1.Decision{newAnswer(3, "new", 500, 1), newAnswer(5, "stopped-by-both", 950, 3)})
 	if got, want := formatChange(reversed.Released), "1; large 1; deny 1; app 1; 1,000 to 9,999 1"; got != want {
@@ -150,7 +150,7 @@ func TestLastOutcomeCountsAndWrongStopsComeFirst(t *testing.T) {
 		newOutcome("unknown", "approved", noon))
 	all := result.Stopped.All
 	if all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || all.ChargedBack.Payments != 0 || all.Approved.Payments != 1 {
-		t.Errorf("outcomes: %v", all)
+		t.Errorf("got unexpected outcomes %v", all)
 	}
 	var got []string
 	for _, e := range result.Examples {
@@ -173,7 +173,7 @@ func TestFraudCountsForOneOfTwoPaymentsWithSameNumber(t *testing.T) {
 	}
 	for _, e := range result.Examples {
 		if (e.Outcome != "") != (e.DecisionId == second.Id) {
-			t.Errorf("answer %s has the outcome %q", e.DecisionId, e.Outcome)
+			t.Errorf("answer %s: got unexpected outcome %q", e.DecisionId, e.Outcome)
 		}
 	}
 }

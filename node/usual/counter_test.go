@@ -22,7 +22,7 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 		k.RecordStoppedPayment(q, v)
 	}
 	if n := testing.AllocsPerRun(100, pay); n != 0 {
-		t.Errorf("a check allocates %v times", n)
+		t.Errorf("got %v allocations per check, want 0", n)
 	}
 	c.takeCounts()
 

@@ -60,9 +60,9 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 	return k.reportRise(institution, spike, &mainCause)
 }
 
-// staleEntryStart reports whether the inbox entry is out of date, either because the import has
-// grown or because the share has risen by half. If so, it returns the entry's start time in Unix
-// seconds. Otherwise it returns zero.
+// staleEntryStart returns the inbox entry's start time in Unix seconds if the entry is out of date,
+// and zero otherwise. An entry is out of date if its import has grown, or if the share of stopped
+// payments has risen by half.
 func (k *Keeper) staleEntryStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
 	e := k.inbox.Get(stoppedEntryID)
 	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeaf(mainCause.importRun) != period.Import {

@@ -18,11 +18,11 @@ const (
 )
 
 const (
-	// minFactor is how many times higher than last week's peak a share must be to count as unusual.
-	// See unusualThreshold for the exception.
+	// A share is unusual if it is at least minFactor times last week's peak. See unusualThreshold
+	// for the exact rule.
 	minFactor = 3
 	// minPayees is the minimum number of distinct payees with stopped payments in a rise. Many
-	// stopped payments to a single merchant do not indicate a bad import.
+	// stopped payments to a single merchant do not indicate a bad blacklist.
 	minPayees = 20
 	// minPayments is the minimum sample size for computing a share. Quiet hours are combined until
 	// they reach it.
@@ -68,15 +68,15 @@ type lastHour []bucket
 // minute buckets, and drops buckets older than an hour.
 func (h *lastHour) add(now int64, other counts) {
 	var buckets lastHour
-	for _, p := range append(*h, bucket{now, other}) {
-		if p.At < now-2*minuteSeconds {
-			p.At -= p.At % minuteSeconds
+	for _, b := range append(*h, bucket{now, other}) {
+		if b.At < now-2*minuteSeconds {
+			b.At -= b.At % minuteSeconds
 		}
-		p.At = min(p.At, now) // in case the clock was set back
-		if n := len(buckets); n > 0 && buckets[n-1].At >= p.At {
-			buckets[n-1].add(p.counts)
-		} else if p.At > now-hourSeconds {
-			buckets = append(buckets, p)
+		b.At = min(b.At, now) // in case the clock was set back
+		if n := len(buckets); n > 0 && buckets[n-1].At >= b.At {
+			buckets[n-1].add(b.counts)
+		} else if b.At > now-hourSeconds {
+			buckets = append(buckets, b)
 		}
 	}
 	*h = buckets
@@ -90,9 +90,9 @@ func (h *lastHour) merge(other lastHour) {
 
 // sumSince sums the buckets at or after from.
 func (h lastHour) sumSince(from int64) (sum counts) {
-	for _, p := range h {
-		if p.At >= from {
-			sum.add(p.counts)
+	for _, b := range h {
+		if b.At >= from {
+			sum.add(b.counts)
 		}
 	}
 	return sum
@@ -114,9 +114,9 @@ type unusualPeriod struct {
 	CountsBefore counts  `json:"before,omitzero"`
 	UsualShare   float64 `json:"usual,omitempty"`
 
-	// Reason and Import identify the cause. Import is the ledger index at which the offending
-	// import of listings starts. Share is the share at the time the cause was found. It is reset to
-	// zero if the share drops below Limit for a while.
+	// Reason and Import identify the cause. If the cause is a bulk import into the blacklist,
+	// Import is the ledger index at which it starts. Share is the share when the cause was found,
+	// and is reset to zero if the share drops below Limit for a while.
 	Reason string  `json:"reason,omitempty"`
 	Import uint64  `json:"import,omitempty"`
 	Share  float64 `json:"share,omitempty"`
@@ -143,12 +143,12 @@ func (w *week) newestPeriod() *unusualPeriod {
 	return &w.periods[len(w.periods)-1]
 }
 
-// usualCounts sums the hours that ended by the time before, skipping hours in unusual periods.
-// maxShare is the highest share among the summed hours, or zero if they had too few payments.
-func (w *week) usualCounts(before int64) (total counts, maxShare float64) {
+// usualCounts sums the hours that ended by cutoff, skipping hours in unusual periods. maxShare is
+// the highest share among the summed hours, or zero if they had too few payments.
+func (w *week) usualCounts(cutoff int64) (total counts, maxShare float64) {
 	var group counts
 	for _, h := range slices.Backward(w.hours) {
-		if h.start+hourSeconds > before || slices.ContainsFunc(w.periods, func(period unusualPeriod) bool {
+		if h.start+hourSeconds > cutoff || slices.ContainsFunc(w.periods, func(period unusualPeriod) bool {
 			return !period.isNewNormal() && period.From < h.start+hourSeconds && h.start <= period.To
 		}) {
 			continue
@@ -183,23 +183,23 @@ func (w *week) findRise(buckets lastHour, now int64) (best rise, ok bool) {
 		}
 	}
 	isFirstDay := len(w.hours) == 0 || now-w.hours[0].start < daySeconds
-	total, skipped, maxDistance := buckets.sumSince(from), counts{}, 0.0
-	for _, p := range buckets {
-		if p.At < from {
+	total, beforeSplit, bestScore := buckets.sumSince(from), counts{}, 0.0
+	for _, b := range buckets {
+		if b.At < from {
 			continue
 		}
-		usualShare, after := maxShare, total.subtract(skipped)
-		if skipped.Payments >= minPayments {
-			usualShare = max(usualShare, skipped.share())
+		usualShare, afterSplit := maxShare, total.subtract(beforeSplit)
+		if beforeSplit.Payments >= minPayments {
+			usualShare = max(usualShare, beforeSplit.share())
 		}
 		limit := unusualThreshold(usualShare, isFirstDay)
-		if baseline.Payments >= minPayments && after.Stopped >= minPayees && after.share() >= limit {
-			if distance := measureSeparation(baseline, after); distance > maxDistance {
-				best, ok, maxDistance = rise{p.At, after, baseline, usualShare, limit}, true, distance
+		if baseline.Payments >= minPayments && afterSplit.Stopped >= minPayees && afterSplit.share() >= limit {
+			if score := measureSeparation(baseline, afterSplit); score > bestScore {
+				best, ok, bestScore = rise{b.At, afterSplit, baseline, usualShare, limit}, true, score
 			}
 		}
-		skipped.add(p.counts)
-		baseline.add(p.counts)
+		beforeSplit.add(b.counts)
+		baseline.add(b.counts)
 	}
 	return best, ok
 }

@@ -319,7 +319,7 @@ func TestHostedInstitutionIsComparedWithItself(t *testing.T) {
 	wallet.wantEntries()
 	hub.wantEntries("listings_doubted new, 100 listings of acquirer in [3, 4)")
 	if wallet.IsRisen() {
-		t.Error("the host's own payments count as unusual")
+		t.Error("the guest's payments set the host's IsRisen")
 	}
 }
 
@@ -380,7 +380,7 @@ func TestHubLimitsHintsPerDay(t *testing.T) {
 		return err
 	}
 	if err := sendHint(importedAt - time.Hour.Milliseconds()); status.Code(err) != codes.InvalidArgument {
-		t.Errorf("a hint about listings that do not exist: %v", err)
+		t.Errorf("hint about nonexistent listings: got %v, want InvalidArgument", err)
 	}
 	for range 2 * maxHintsPerDay {
 		if err := sendHint(importedAt); err != nil {
@@ -393,7 +393,7 @@ func TestHubLimitsHintsPerDay(t *testing.T) {
 		network.importPhones(acquirer, 1)
 		network.At = network.At.Add(2 * time.Minute)
 		if err := sendHint(importedAt); (status.Code(err) == codes.ResourceExhausted) != (i >= maxHintsPerDay-1) {
-			t.Errorf("hint %d: %v", i+2, err)
+			t.Errorf("hint %d: unexpected result %v", i+2, err)
 		}
 	}
 	if _, err := acquirer.ExchangeHints(t.Context(), &apiv1.ExchangeHintsRequest{}); status.Code(err) != codes.FailedPrecondition {

@@ -141,7 +141,7 @@ func TestUnreadRecordsStayOnDisk(t *testing.T) {
 	}
 	interrupted.Load(canceledCtx)
 	if written := interrupted.Save(); written != 0 || interrupted.Close() != nil {
-		t.Errorf("%d bytes were written", written)
+		t.Errorf("got %d bytes written, want 0", written)
 	}
 	node.restart()
 	if count, _ := node.checkPayment(1, 5); count != 5 {
@@ -213,11 +213,11 @@ func TestDamagedFilesInventNoPayments(t *testing.T) {
 			for payer, total := range payments {
 				count, _ := node.checkPayment(payer, 1000)
 				if missing += total - count; count > total || isTruncated && count%int64(payer+1) != 0 {
-					t.Fatalf("byte %d, torn: %v: payer %d has %d payments, and made %d", offset, isTruncated, payer, count, total)
+					t.Fatalf("byte %d, truncated %v: payer %d: restored %d payments of %d", offset, isTruncated, payer, count, total)
 				}
 			}
 			if warnings := strings.Count(node.logged.String(), "WARN"); warnings > 1 || missing > 0 && warnings == 0 && !isTruncated {
-				t.Fatalf("byte %d: %d payments are missing, and the log says %q", offset, missing, node.logged.String())
+				t.Fatalf("byte %d: %d payments missing; got log %q, want one warning", offset, missing, node.logged.String())
 			}
 		}
 	}
@@ -287,7 +287,7 @@ func TestTheFilesStaySmall(t *testing.T) {
 			size += len(data)
 		}
 		if size > 400<<12 {
-			t.Fatalf("%d bytes after %d payments", size, id)
+			t.Fatalf("the files grew to %d bytes after %d payments", size, id)
 		}
 	}
 	node.restart()
@@ -303,7 +303,7 @@ func TestTheFilesStaySmall(t *testing.T) {
 		node.log.Save()
 	}
 	if written := node.log.Save(); written != 0 {
-		t.Errorf("a node without payments writes %d bytes", written)
+		t.Errorf("idle node: got %d bytes written, want 0", written)
 	}
 }
 
