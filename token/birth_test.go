@@ -10,12 +10,14 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// [token.NormaliseFirst] still accepts such a number, so that older listings of the number are found.
+// [token.Normalise] refuses an identity number with a date of birth in the future.
+// [token.NormaliseFirst] accepts it, so that listings created by the first release can still be
+// found.
 func TestFutureDateOfBirthIsRefused(t *testing.T) {
 	const number = "CN-ID/990101203001010210"
 	synctest.Test(t, func(t *testing.T) {
 		if _, err := token.Normalise(risk.KindPerson, number); err == nil || !strings.Contains(err.Error(), "impossible date of birth") {
-			t.Errorf("in %d: %v", time.Now().Year(), err)
+			t.Errorf("in the year %d: got %v, want an error about the date of birth", time.Now().Year(), err)
 		}
 		if _, err := token.NormaliseFirst(risk.KindPerson, number); err != nil {
 			t.Error(err)

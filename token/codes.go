@@ -10,10 +10,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Codes is the directory of institution codes, in a form for making tokens (keyed hashes of
-// identifiers). With it, a merchant that is listed under one code of its acquirer is found under
-// all other codes, and an account under each code of its bank. Codes is immutable. Nil is an empty
-// directory.
+// Codes is the directory of institution codes, indexed for computing tokens. A token is a keyed
+// hash of an identifier.
+//
+// Identifiers of merchants and accounts begin with the code of an acquirer or bank, and one
+// institution can have several codes and names. The directory lets a check find a listing whichever
+// of them was used.
+//
+// Codes is immutable. A nil *Codes is an empty directory.
 type Codes struct {
 	isClosed bool
 	names    [risk.Kinds]map[string]institutionName
@@ -25,18 +29,18 @@ type institutionName struct {
 }
 
 type institution struct {
-	// names has all names under which there may be listings. The first name is the code, which new
-	// listings use.
+	// names contains every name that listings may use. The first is the main code, which new listings
+	// use.
 	names []string
 }
 
-// maxAskedNames is the largest number of names under which a check looks up one value. There are
-// also a token for the number of a branch and one for the number of a card, and all of them in each
-// of two epochs. With this limit, 16 subjects need at most risk.MaxAsked tokens.
-const maxAskedNames = risk.MaxAsked/risk.MaxSubjects/risk.MaxLiveEpochs - 2
+// maxLookupNames limits the names under which a check looks up one value, so that a check needs no
+// more than risk.MaxAsked tokens. Each subject needs its tokens once per token key in use (epoch).
+// Two tokens are reserved for a branch code and a card number.
+const maxLookupNames = risk.MaxAsked/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
-// NewCodes converts the directory for checks at the given time, in milliseconds. It returns nil for
-// an empty directory.
+// NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
+// is empty.
 func NewCodes(directory *risk.InstitutionCodes, now int64) *Codes {
 	if len(directory.List) == 0 {
 		return nil
@@ -73,20 +77,19 @@ func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCode, now int64) {
 			continue
 		}
 		c.names[kind][long] = c.names[kind][name]
-		if len(inst.names) < maxAskedNames {
+		if len(inst.names) < maxLookupNames {
 			inst.names = append(inst.names, long)
 		}
 	}
 }
 
-// headOffice is the branch code of a head office in a BIC of eleven characters (ISO 9362). It may
-// be left out.
+// headOffice is the optional branch code that denotes the head office in an 11-character BIC (ISO
+// 9362).
 const headOffice = "XXX"
 
-// find returns the institution whose code is at the beginning of a normal value, and the index at
-// which the code ends. An account may have the code of a branch, from which find determines the
-// bank: a CNAPS number begins with the three digits of the bank, and a BIC of eleven characters
-// with the eight characters of the bank.
+// find returns the institution whose code begins the normalised value, and the index at which the
+// code ends. If an account begins with a branch code, find returns the bank. The bank is identified
+// by the first three digits of a CNAPS number, or by the first eight characters of a BIC.
 func (c *Codes) find(kind risk.Kind, value string) (name institutionName, slash int) {
 	if kind == risk.KindWallet {
 		return c.findOperator(value)
@@ -110,15 +113,15 @@ func (c *Codes) find(kind risk.Kind, value string) (name institutionName, slash 
 	return name, slash
 }
 
-// The length of a branch's number in the China National Advanced Payment System (CNAPS). The first
-// three digits are the clearing number of the bank.
+// In the China National Advanced Payment System (CNAPS), a branch has a 12-digit number. The first
+// three digits identify the bank.
 const (
 	cnapsDigits = 12
 	bankDigits  = 3
 )
 
-// Canonical returns a normal value with the main code of its institution, which new listings use.
-// It returns the value unchanged if its code is not in the directory.
+// Canonical replaces the code in a normalised value with the institution's main code. It returns
+// the value unchanged if the code is not in the directory.
 func (c *Codes) Canonical(kind risk.Kind, value string) string {
 	name, slash := c.find(kind, value)
 	if name.institution == nil || value[:slash] == name.institution.names[0] {
@@ -127,16 +130,16 @@ func (c *Codes) Canonical(kind risk.Kind, value string) string {
 	return name.institution.names[0] + value[slash:]
 }
 
-// Others appends the other values under which a normal value may be listed. These values have the
-// other names of its institution, including retired names. If the value has the code of a branch,
-// the value itself is appended too.
+// Others appends to dst the non-canonical values under which a normalised value may be listed: one
+// for each other name of its institution, including retired names. If the value begins with a
+// branch code, Others also appends the value itself.
 func (c *Codes) Others(dst []string, kind risk.Kind, value string) []string {
 	name, slash := c.find(kind, value)
 	if name.institution == nil {
 		return dst
 	}
-	for _, other := range name.institution.names[1:] {
-		dst = append(dst, other+value[slash:])
+	for _, alias := range name.institution.names[1:] {
+		dst = append(dst, alias+value[slash:])
 	}
 	if !slices.Contains(name.institution.names, value[:slash]) {
 		dst = append(dst, value)
@@ -149,12 +152,12 @@ type CodeState uint8
 
 // The states of a code.
 const (
-	CodeKnown   CodeState = iota // the code is in use, or the kind or value has no code
+	CodeKnown   CodeState = iota // the code is in use, or the value needs no code
 	CodeUnknown                  // no institution has this code
 	CodeRetired                  // the code is retired, or its institution has left
 )
 
-// StateOf returns the state of the code in a normal value, and the code.
+// StateOf returns the state of the code in a normalised value, and the code.
 func (c *Codes) StateOf(kind risk.Kind, value string) (CodeState, string) {
 	name, slash := c.find(kind, value)
 	switch {
@@ -182,11 +185,11 @@ func (c *Codes) Current(kind risk.Kind, name string) string {
 	return inst.institution.names[0]
 }
 
-// Closed reports whether the directory has all codes in use. New listings may then use no other
-// codes.
+// Closed reports whether the directory has been declared complete. If so, new listings must use
+// codes from the directory.
 func (c *Codes) Closed() bool { return c != nil && c.isClosed }
 
-// InUse returns the codes and names for a kind that are not retired.
+// InUse returns the sorted codes and names for a kind, omitting retired names.
 func (c *Codes) InUse(kind risk.Kind) (names []string) {
 	if c != nil {
 		for name, inst := range c.names[kind] {
@@ -202,24 +205,24 @@ func (c *Codes) InUse(kind risk.Kind) (names []string) {
 	return slices.Compact(names)
 }
 
-// WithCodes returns a keyring that uses a directory. It makes listings under the main code of an
-// institution, and looks up a value under each name of the institution.
+// WithCodes returns a copy of the keyring that uses the directory c. The copy creates listings
+// under an institution's main code, and looks up values under all of the institution's names.
 func (r *Keyring) WithCodes(c *Codes) *Keyring {
 	withCodes := *r
 	withCodes.codes = c
 	return &withCodes
 }
 
-// askCodes appends the tokens of a value under each name of its institution. The first token is for
-// the value with the main code.
-func (r *Keyring) askCodes(dst []risk.Asked, kind risk.Kind, value string) []risk.Asked {
+// appendCodeTokens appends the tokens of a value under each name of its institution, beginning with
+// the main code.
+func (r *Keyring) appendCodeTokens(dst []risk.Asked, kind risk.Kind, value string) []risk.Asked {
 	name, slash := r.codes.find(kind, value)
 	if name.institution == nil {
 		return ask(r, dst, kind, risk.Scope{}, value)
 	}
 	var buffer [128]byte
-	for _, other := range name.institution.names {
-		dst = ask(r, dst, kind, risk.Scope{}, append(append(buffer[:0], other...), value[slash:]...))
+	for _, alias := range name.institution.names {
+		dst = ask(r, dst, kind, risk.Scope{}, append(append(buffer[:0], alias...), value[slash:]...))
 	}
 	if !slices.Contains(name.institution.names, value[:slash]) {
 		dst = ask(r, dst, kind, risk.Scope{}, value)
@@ -227,17 +230,16 @@ func (r *Keyring) askCodes(dst []risk.Asked, kind risk.Kind, value string) []ris
 	return dst
 }
 
-// askCard appends the tokens of the card whose number is the number of the account. Many banks use
-// the number of a card as the number of its account, so a listing of the card is also about the
-// account.
-func (r *Keyring) askCard(dst []risk.Asked, account string) []risk.Asked {
-	if number, isCard := cardOf(account); isCard {
+// appendCardTokens appends card tokens if the account number is a valid card number. Many banks use
+// the card number as the account number, so a listing of the card also applies to the account.
+func (r *Keyring) appendCardTokens(dst []risk.Asked, account string) []risk.Asked {
+	if number, isCard := accountAsCard(account); isCard {
 		return ask(r, dst, risk.KindCard, risk.Scope{}, number)
 	}
 	return dst
 }
 
-func cardOf(account string) (number string, isCard bool) {
+func accountAsCard(account string) (number string, isCard bool) {
 	number = account[strings.IndexByte(account, '/')+1:]
 	if len(number) == len(account) || len(number) < 12 || len(number) > 19 || !isDigits(number) {
 		return "", false
@@ -252,14 +254,13 @@ var (
 	errCodeShared = &fault{"stands for many banks (such as all city commercial banks)", "give the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
 )
 
-// sharedClearingNumbers are the first three digits of CNAPS numbers if they belong to a group of
-// banks instead of one bank: city commercial (313), rural commercial (314), rural cooperative
-// (317), village (320) and private banks (323), and urban (401) and rural credit cooperatives
-// (402).
+// sharedClearingNumbers are the CNAPS prefixes that belong to a group of banks rather than to one
+// bank: city commercial (313), rural commercial (314), rural cooperative (317), village (320) and
+// private banks (323), and urban (401) and rural credit cooperatives (402).
 var sharedClearingNumbers = newSet("313", "314", "317", "320", "323", "401", "402")
 
-// NormaliseCode returns the normal form of an institution's code or name, in which it is also part
-// of normal values. Like [Normalise], it returns a [risk.Error], here with the field name.
+// NormaliseCode returns an institution's code or name as it appears in normalised values. Any error
+// is a [risk.Error] for the field "name".
 func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	name, err := readable(raw, limits{raw: MaxRawBytes, errRaw: errCodeLong})
 	if err == nil {
@@ -284,8 +285,8 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	return name, nil
 }
 
-// UnknownCode returns a note for the answer to a check: the code of an identifier is not in the
-// directory.
+// UnknownCode returns the note that a check's answer carries when an identifier's code is not in
+// the directory.
 func UnknownCode(kind risk.Kind, code string) string {
 	return fmt.Sprintf("no institution has the code %q of this %s, so it was looked up under that code alone; see institution code list", code, kind)
 }

@@ -17,8 +17,8 @@ const acquirers = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<
 
 const retiredAt = int64(1_700_000_000_000)
 
-// newDirectory returns a directory with an acquirer, a retired acquirer and two banks. The mark †
-// stands for a retired name.
+// newDirectory returns a directory with an acquirer, a retired acquirer and two banks. A † marks a
+// retired name.
 func newDirectory() *risk.InstitutionCodes {
 	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCode) {
 		code.Kinds = kinds
@@ -59,7 +59,7 @@ func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
 		{risk.KindAccount, "102100099996/7", "102/7", "ICBKCNBJ/7 工商银行/7 ICBKCNBJXXX/7 102100099996/7", token.CodeKnown},
 		{risk.KindAccount, "ICBKCNBJSHI/7", "102/7", "ICBKCNBJ/7 工商银行/7 ICBKCNBJXXX/7 ICBKCNBJSHI/7", token.CodeKnown},
 		{risk.KindAccount, "313100000013/7", "BJCNCNBJ/7", "313100000013/7 BJCNCNBJXXX/7", token.CodeKnown},
-		{risk.KindAccount, "313290000017/7", "313290000017/7", "", token.CodeUnknown}, // of another bank
+		{risk.KindAccount, "313290000017/7", "313290000017/7", "", token.CodeUnknown}, // a branch of a different bank
 		{risk.KindAccount, "10210009999/7", "10210009999/7", "", token.CodeUnknown},
 		{risk.KindAccount, "GB82WEST12345698765432", "GB82WEST12345698765432", "", token.CodeKnown},
 		{risk.KindPhone, "+8613800138000", "+8613800138000", "", token.CodeKnown},
@@ -67,19 +67,19 @@ func TestCodesFindTheOtherNamesOfAnInstitution(t *testing.T) {
 		canonical, others := codes.Canonical(c.kind, c.value), strings.Join(codes.Others(nil, c.kind, c.value), " ")
 		state, code := codes.StateOf(c.kind, c.value)
 		if canonical != c.canonical || others != c.others || state != c.state || !strings.HasPrefix(c.value, code) {
-			t.Errorf("%s %s: the main code gives %s, the other names give %q, and code %[6]q has the state %[5]d", c.kind, c.value, canonical, others, state, code)
+			t.Errorf("%s %s: got canonical %s, others %q, state %d, code %q", c.kind, c.value, canonical, others, state, code)
 		}
 	}
 	if got := codes.InUse(risk.KindMerchant); !slices.Equal(got, []string{"48021000", "JIALIAN", "嘉联"}) {
-		t.Errorf("in use are %q", got)
+		t.Errorf("InUse returned %q", got)
 	}
 	expiredCodes := token.NewCodes(newDirectory(), retiredAt+risk.MaxListingMillis)
 	if others := expiredCodes.Others(nil, risk.KindMerchant, "48021000/7"); slices.Contains(others, "OLD/7") {
-		t.Errorf("a name is looked up, although all its listings have ended: %q", others)
+		t.Errorf("got %q, want no name whose listings have all expired", others)
 	}
 }
 
-// A check finds a listing under each name of the institution. The listing may be older than the
+// A check finds a listing under any name of the institution, even if the listing is older than the
 // directory.
 func TestListingIsFoundUnderEachCode(t *testing.T) {
 	ringWithoutCodes := ringOf(t, 1, 2)
@@ -89,15 +89,15 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 		risk.KindAccount:  {"102/6222020000000000000", "icbkcnbj/6222020000000000000", "ICBKCNBJXXX/6222 0200 0000 0000 000", "工商银行/6222020000000000000"},
 	} {
 		for _, listed := range names {
-			for _, asked := range append(names, strings.Replace(names[0], "102/", "102100099996/", 1)) {
+			for _, checked := range append(names, strings.Replace(names[0], "102/", "102100099996/", 1)) {
 				for _, listingRing := range []*token.Keyring{ringWithoutCodes, ring} {
 					listing, err := listingRing.List(kind, listed)
-					tokens, bad := ring.Ask(nil, kind, asked, token.ScopesInUse{})
-					if err != nil || bad != nil || !slices.Contains(tokens, listing) {
-						t.Errorf("%s %s does not ask for %s: %v, %v", kind, asked, listed, err, bad)
+					tokens, askErr := ring.Ask(nil, kind, checked, token.ScopesInUse{})
+					if err != nil || askErr != nil || !slices.Contains(tokens, listing) {
+						t.Errorf("%s %s does not look up %s: %v, %v", kind, checked, listed, err, askErr)
 					}
 					if len(tokens) > risk.MaxAsked/risk.MaxSubjects {
-						t.Errorf("%s %s asks for %d tokens", kind, asked, len(tokens))
+						t.Errorf("%s %s looks up %d tokens", kind, checked, len(tokens))
 					}
 				}
 			}
@@ -113,12 +113,12 @@ func TestAccountWithACardNumberFindsTheCard(t *testing.T) {
 	} {
 		got, err := ring.Ask(nil, risk.KindAccount, account, token.ScopesInUse{})
 		if err != nil || len(got) != 1+len(card)/12 {
-			t.Errorf("%s asks for %d tokens, %v", account, len(got), err)
+			t.Errorf("%s looks up %d tokens, %v", account, len(got), err)
 			continue
 		}
 		if card != "" {
 			if listing, err := ring.List(risk.KindCard, card); err != nil || got[1] != listing {
-				t.Errorf("%s does not ask for card %s: %v", account, card, err)
+				t.Errorf("%s does not look up card %s: %v", account, card, err)
 			}
 		}
 	}
@@ -161,7 +161,7 @@ func TestNormaliseCode(t *testing.T) {
 	} {
 		name, err := token.NormaliseCode(c.kinds, c.raw)
 		if name != c.name || (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
-			t.Errorf("%q gives %q, %v", c.raw, name, err)
+			t.Errorf("NormaliseCode(%q) = %q, %v", c.raw, name, err)
 		}
 		if refusal := (*risk.Error)(nil); err != nil && (!errors.As(err, &refusal) || refusal.Field != "name") {
 			t.Errorf("%q: the error is %v", c.raw, err)
@@ -195,8 +195,8 @@ func BenchmarkAskWithCodes(b *testing.B) {
 	}
 }
 
-// With any directory, a value that is listed under one name of an institution is found under each
-// other name. The listing may come from a program that does not know the directory.
+// For any directory, a value listed under one name of an institution is found under every other
+// name, even if the listing was created without the directory.
 func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 	ringWithoutCodes := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
@@ -204,7 +204,7 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[1-9]{3}|[0-9]{8}|[0-9]{12}|[A-Z]{6}[A-Z0-9]{2}|[甲乙丙丁]{1,4}`), 1, 24, rapid.ID).Draw(t, "names")
 		directory := &risk.InstitutionCodes{Version: 1}
 		for len(names) > 0 {
-			n := rapid.IntRange(1, min(len(names), risk.MaxInstitutionNames)).Draw(t, "of one")
+			n := rapid.IntRange(1, min(len(names), risk.MaxInstitutionNames)).Draw(t, "name count")
 			institution := risk.InstitutionCode{Kinds: 1 << kind}
 			for _, name := range names[:n] {
 				institution.Names = append(institution.Names, risk.InstitutionName{Name: name})
@@ -216,20 +216,20 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		}
 		ring := ringWithoutCodes.Under(3).WithCodes(token.NewCodes(directory, 0))
 		institution := rapid.SampledFrom(directory.List).Draw(t, "institution")
-		listed, asked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "asked").Name
-		tokens, err := ring.Ask(nil, kind, asked+"/4111111111111111", token.ScopesInUse{})
+		listed, checked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "asked").Name
+		tokens, err := ring.Ask(nil, kind, checked+"/4111111111111111", token.ScopesInUse{})
 		if err != nil || len(tokens) > risk.MaxAsked/risk.MaxSubjects+risk.MaxLiveEpochs {
-			t.Fatalf("%s asks for %d tokens, %v", asked, len(tokens), err)
+			t.Fatalf("%s looks up %d tokens, %v", checked, len(tokens), err)
 		}
 		for _, listingRing := range []*token.Keyring{ringWithoutCodes, ringWithoutCodes.Under(3), ring} {
 			if listing, err := listingRing.List(kind, listed+"/4111111111111111"); err != nil || !slices.Contains(tokens, listing) {
-				t.Fatalf("%s does not ask for %s (%v) in %+v", asked, listed, err, directory.List)
+				t.Fatalf("%s does not look up %s (%v) in %+v", checked, listed, err, directory.List)
 			}
 		}
 		seen := map[risk.Asked]bool{}
 		for _, q := range tokens {
 			if seen[q] {
-				t.Fatalf("%s asks for a token twice in %+v", asked, directory.List)
+				t.Fatalf("%s looks up a token twice in %+v", checked, directory.List)
 			}
 			seen[q] = true
 		}

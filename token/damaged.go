@@ -2,19 +2,17 @@ package token
 
 import "strings"
 
-// isDamaged reports whether a value has lost some of its characters, because it was masked for a
-// screen or a printout, or because a spreadsheet has rounded it. Many identifiers then have the
-// same damaged value.
+// isDamaged reports whether a value has lost characters, either through masking or through rounding
+// in a spreadsheet. Many different identifiers share such a value.
 func isDamaged(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// This many stars or letters x in a row are a sign of masking. No system has so many in a
-	// number.
+	// A run of at least this many asterisks or letters x indicates masking.
 	minStars = 2
 	minX     = 4
 )
 
-// isMasked recognises values in which stars, or letters x, replace some digits, as in 6222****1234.
+// isMasked reports whether asterisks or letters x replace some digits, as in 6222****1234.
 func isMasked(value string) bool {
 	starCount, hasDoubleX := 0, false
 	for i := range len(value) {
@@ -32,8 +30,8 @@ func isMasked(value string) bool {
 	return hasDoubleX && hasXForDigits(separators.Replace(value))
 }
 
-// hasXForDigits looks for letters x in a row with a digit, or the end of the value, on each side.
-// So it does not recognise a word such as MAXXXL, which has letters there.
+// hasXForDigits reports whether a run of letters x replaces digits. The run must border on a digit
+// or on an end of the value on both sides, so a word such as MAXXXL does not match.
 func hasXForDigits(value string) bool {
 	for start := 0; start < len(value); start++ {
 		end := start
@@ -53,17 +51,17 @@ func hasXForDigits(value string) bool {
 	return false
 }
 
-// isRounded recognises numbers such as 6.22202E+18.
+// isRounded reports whether value is in scientific notation, such as 6.22202E+18.
 func isRounded(value string) bool {
 	plus := strings.IndexByte(value, '+')
 	return plus > 1 && value[plus-1]|0x20 == 'e' && isDigits(value[plus+1:]) && isDigits(strings.Replace(value[:plus-1], ".", "", 1))
 }
 
-// minRepeated is the length from which on a number that repeats one digit is a placeholder. Some
-// shorter numbers of this form are in real use.
+// minRepeated is the minimum length at which a number of identical digits counts as a placeholder.
+// Some shorter numbers of this form are real.
 const minRepeated = 10
 
-// isRepeated recognises numbers such as 111111111111111.
+// isRepeated reports whether digits is a long run of one digit, such as 111111111111111.
 func isRepeated(digits string) bool {
 	return len(digits) >= minRepeated && isDigit(digits[0]) && strings.Trim(digits, digits[:1]) == ""
 }

@@ -7,13 +7,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newFormsProtocol is the first protocol under which listings use the present normal forms. A
-// normal form is the one spelling of an identifier from which its token is made. Under older
-// protocols, there may be nodes and programs that know only the forms of the first release.
+// The normal form of an identifier is the spelling from which its token (keyed hash) is computed.
+// Some normal forms changed after the first release. This file computes the old forms, so that old
+// listings can still be found.
+//
+// newFormsProtocol is the first protocol version in which listings use the new forms. A network on
+// an older version may still include programs of the first release.
 const newFormsProtocol = 3
 
-// firstForm returns the normal form that the first release made of an identifier. The identifier
-// must be the result of readIdentifier.
+// firstForm returns the first release's normal form of raw, which must come from readIdentifier.
 func firstForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err error) {
 	if value, scope, err = normalisers[kind](raw); err != nil {
 		return "", risk.Scope{}, err
@@ -43,29 +45,28 @@ func NormaliseFirst(kind risk.Kind, raw string) (Subject, error) {
 	return Subject{Kind: kind, Value: value, Scope: scope}, nil
 }
 
-// hasOlderForms has the kinds for which earlierForms returns values.
+// hasOlderForms marks the kinds for which earlierForms can return values.
 var hasOlderForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
-// earlierForms appends other values under which the first release may have listed a subject, if
-// there are few of them. It leaves out the value that the first release would make of the same
-// spelling, because Subject.Former has it.
+// earlierForms appends other spellings under which the first release may have listed s. It covers
+// only cases with few possible spellings. The old form of the caller's own spelling is in s.Former.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:
-		return earlierDevices(dst, s.Value)
+		return appendDeviceSpellings(dst, s.Value)
 	case risk.KindWallet:
 		chain, addr, _ := strings.Cut(s.Value, ":")
 		if chain == "ton" {
-			for _, form := range formerTON(addr) {
+			for _, form := range otherTONSpellings(addr) {
 				dst = append(dst, "ton:"+form)
 			}
 		}
-		for _, name := range namesOfChain[chain] {
+		for _, name := range aliasesByChain[chain] {
 			dst = append(dst, name+":"+addr)
 		}
 	case risk.KindPerson:
 		if name, ok := strings.CutPrefix(s.Value, namePrefix); ok {
-			return earlierNames(dst, strings.Fields(name))
+			return appendNamePermutations(dst, strings.Fields(name))
 		}
 		if number, ok := strings.CutPrefix(s.Value, hongKongID); ok {
 			end := len(number) - 1
@@ -79,7 +80,7 @@ func earlierForms(dst []string, s *Subject) []string {
 	return dst
 }
 
-func earlierDevices(dst []string, value string) []string {
+func appendDeviceSpellings(dst []string, value string) []string {
 	switch {
 	case len(value) == 36 && isUUID(value):
 		return append(dst, strings.ToUpper(value))
@@ -91,12 +92,11 @@ func earlierDevices(dst []string, value string) []string {
 	}
 }
 
-// maxNameOrders is the largest number of words in a name that is looked up with its words in each
-// order.
-const maxNameOrders = 3
+// A name of up to maxPermutedWords words is looked up in every word order.
+const maxPermutedWords = 3
 
-func earlierNames(dst, words []string) []string {
-	if len(words) > maxNameOrders {
+func appendNamePermutations(dst, words []string) []string {
+	if len(words) > maxPermutedWords {
 		return dst
 	}
 	var appendOrders func(ordered, remaining []string)

@@ -9,8 +9,8 @@ var (
 	errIBANLength = &fault{"is an IBAN with too few or too many characters for its country", "check the characters", "IBAN 位数不正确，请核对"}
 )
 
-// ibanLengths has the length of an IBAN by country. It has the countries of the IBAN registry (ISO
-// 13616), and others that use the same form.
+// ibanLengths maps a country code to the length of its IBANs. It covers the IBAN registry (ISO
+// 13616) and other countries that use the same format.
 var ibanLengths = func() map[string]int {
 	lengths := map[string]int{}
 	for _, entry := range strings.Fields("AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 DJ27 DK18 DO28 EE20 EG29 " +
@@ -45,8 +45,8 @@ func validateAccount(value string) error {
 	}
 }
 
-// respellAccount removes the branch code XXX from a BIC. This code is that of the bank's head
-// office (ISO 9362).
+// respellAccount removes the branch code XXX from a BIC. XXX denotes the head office and is
+// optional (ISO 9362).
 func respellAccount(raw string) (string, error) {
 	slash := strings.IndexByte(raw, '/')
 	if slash < 11 { // too short for a BIC of eleven characters
@@ -59,7 +59,8 @@ func respellAccount(raw string) (string, error) {
 	return raw, nil
 }
 
-// isBIC recognises a BIC of eight characters: four letters, a country, and two letters or digits.
+// isBIC reports whether s has the form of an 8-character BIC: six letters followed by two letters
+// or digits.
 func isBIC(s string) bool {
 	for i := range len(s) {
 		if letter := s[i] | 0x20; (letter < 'a' || 'z' < letter) && (i < 6 || !isDigit(s[i])) {

@@ -132,7 +132,7 @@ func (r *Keyring) Ask(dst []risk.Asked, kind risk.Kind, raw string, inUse Scopes
 		}
 		return r.askPrefixes(dst, prefix, &inUse), nil
 	}
-	if dst, is := r.askPair(dst, kind, raw); is {
+	if dst, is := r.appendPairTokens(dst, kind, raw); is {
 		return dst, nil
 	}
 	return r.askText(dst, kind, raw, &inUse)
@@ -146,7 +146,7 @@ func (r *Keyring) askText(dst []risk.Asked, kind risk.Kind, raw string, inUse *S
 	}
 	exists := validators[kind]
 	if kind == risk.KindPhone { // the plans of all countries would take too long
-		exists = phoneHasDigits
+		exists = validatePhoneLength
 	}
 	s := Subject{Kind: kind}
 	if err = s.normalise(text, exists); err != nil {
@@ -203,12 +203,12 @@ func (r *Keyring) askValue(dst []risk.Asked, kind risk.Kind, value string, inUse
 	case risk.KindDomain:
 		return r.askParents(dst, value, inUse)
 	}
-	dst = r.askCodes(dst, kind, value)
+	dst = r.appendCodeTokens(dst, kind, value)
 	switch kind {
 	case risk.KindAccount:
-		return r.askCard(dst, value)
+		return r.appendCardTokens(dst, value)
 	case risk.KindWallet:
-		return r.askWithCallingCode(dst, value)
+		return r.appendCallingCodeTokens(dst, value)
 	case risk.KindEmail:
 		return r.askParents(dst, value[strings.LastIndexByte(value, '@')+1:], inUse)
 	case risk.KindURL:

@@ -11,17 +11,17 @@ import (
 var missingWords = newSet("null", "\\n", "nil", "none", "n/a", "n.a.", "#n/a", "unknown", "undefined", "unavailable", "not available",
 	"not applicable", "missing", "empty", "blank", "无", "空", "空白", "空值", "未知", "没有", "暂无", "不详", "不适用", "未提供", "未填写", "暂缺", "缺失", "无设备", "无数据", "无记录")
 
-// missingCells are words for a missing value if nothing else is in the cell of a table. Elsewhere
-// they may be names, such as Nan.
+// missingCells indicate a missing value only when they fill a whole table cell. Elsewhere they may
+// be names, such as Nan.
 var missingCells = newSet("na", "nan", "nat")
 
-// maxMissingBytes is the length, in bytes, up to which IsMissing reads a text. Each of these words
-// is shorter, even with brackets.
+// maxMissingBytes is the longest text that IsMissing examines. All words above are shorter, even in
+// brackets.
 const maxMissingBytes = 32
 
-// IsMissing reports whether a text only says that there is no value, such as null, N/A, --, (空) or
-// \N. It is false for an empty text. NA is also the code of a country, so callers that read
-// countries must exclude it.
+// IsMissing reports whether text is a marker for a missing value, such as null, N/A, --, (空) or \N.
+// It returns false for "". NA is also a country code, so callers that parse countries must handle
+// NA first.
 func IsMissing(text string) bool {
 	if text == "" || len(text) > maxMissingBytes || text[0] >= '0' && text[0] <= '9' {
 		return false
@@ -39,7 +39,7 @@ func IsMissing(text string) bool {
 	}
 }
 
-// emptyMarks are the characters that people write into a cell without a value.
+// emptyMarks are the characters that people use to fill an empty cell.
 const emptyMarks = "-‐‑‒–—―−ー_/\\.…?~·"
 
 // trimBrackets removes one pair of brackets or quotation marks around a text.
@@ -56,6 +56,5 @@ func trimBrackets(text string) string {
 	return text
 }
 
-// IsMissingNumber reports whether a text replaces a missing number or identifier. This is so if
-// [IsMissing] is true for it, or if it has only zeros, as in 000000000000.
+// IsMissingNumber is like [IsMissing], but also returns true if text consists of zeros.
 func IsMissingNumber(text string) bool { return isZeros(strings.TrimSpace(text)) || IsMissing(text) }

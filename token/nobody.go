@@ -16,9 +16,9 @@ import (
 type Nobody uint8
 
 const (
-	Somebody     Nobody = iota // the identifier is of a single party
-	Placeholder                // written for a missing value: NULL, zeros, 无
-	Unrouted                   // used inside many networks: 10.0.0.6, 127.0.0.1
+	Somebody     Nobody = iota // the identifier belongs to a single party
+	Placeholder                // marks a missing value: NULL, zeros, 无
+	Unrouted                   // a private address: 10.0.0.6, 127.0.0.1
 	PublicSuffix               // anybody registers names below it: com.cn, github.io
 	MailProvider               // anybody can open a mailbox there: qq.com
 	nobodyCount
@@ -37,7 +37,7 @@ func (n Nobody) String() string { return nobodyTexts[min(n, nobodyCount-1)].desc
 // Chinese returns the reason in Chinese.
 func (n Nobody) Chinese() string { return nobodyTexts[min(n, nobodyCount-1)].zh }
 
-// Cure says what the reporter can do instead of listing the value.
+// Cure returns advice on what to do instead of listing the value.
 func (n Nobody) Cure() string { return nobodyTexts[min(n, nobodyCount-1)].cure }
 
 // NobodyOf returns the reason why an identifier should not be listed, or Somebody if it can be
@@ -66,11 +66,11 @@ func NobodyOf(s Subject) Nobody {
 			return Unrouted
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		name, named := strings.CutPrefix(s.Value, namePrefix)
-		if named && (missingNames[strings.ToLower(name)] || strings.Contains(name, "**") || s.Kind == risk.KindPerson && strings.Contains(name, "*")) {
+		name, isName := strings.CutPrefix(s.Value, namePrefix)
+		if isName && (missingNames[strings.ToLower(name)] || strings.Contains(name, "**") || s.Kind == risk.KindPerson && strings.Contains(name, "*")) {
 			return Placeholder
 		}
-		if number := lastPart(s.Value); !named && (isZeros(number) || isDamaged(number) || isRepeated(number)) {
+		if number := lastPart(s.Value); !isName && (isZeros(number) || isDamaged(number) || isRepeated(number)) {
 			return Placeholder
 		}
 	case risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
@@ -78,8 +78,8 @@ func NobodyOf(s Subject) Nobody {
 		switch {
 		case !isDigits(number) && isPlaceholder(s.Value), hasSlash && (isPlaceholder(number) || isDamaged(number)): // n/a is one word
 			return Placeholder
-		// Several acquirers use the same number, so the number of a merchant needs an acquirer. The
-		// number of an account needs no bank, because it may also be the number of a card.
+		// A merchant number is unique only within its acquirer, so the acquirer is required. An account
+		// number is useful without a bank, because it may also be a card number.
 		case s.Kind != risk.KindAccount && (missingNames[strings.ToLower(acquirer)] || isZeros(acquirer)):
 			return Placeholder
 		}
@@ -96,12 +96,12 @@ func NobodyOf(s Subject) Nobody {
 	return Somebody
 }
 
-// NobodyAsked returns the reason why a listing does not apply to an identifier, although a check of
-// the identifier looks up the listing's token. It returns Somebody if the listing applies. For
-// example, a listing of a mail provider does not apply to its mailboxes, and a listing of a public
-// suffix does not apply to the names below it.
-func NobodyAsked(s Subject, asked risk.Asked) Nobody {
-	if asked.Kind != risk.KindDomain {
+// NobodyAsked is like [NobodyOf] for one of the tokens that a check of s looks up. It returns the
+// reason to ignore a listing of that token, or Somebody if the listing applies. For example, a
+// listing of a mail provider does not apply to the provider's mailboxes, and a listing of a public
+// suffix does not apply to its subdomains.
+func NobodyAsked(s Subject, lookup risk.Asked) Nobody {
+	if lookup.Kind != risk.KindDomain {
 		return NobodyOf(s)
 	}
 	name := s.Value
@@ -111,7 +111,7 @@ func NobodyAsked(s Subject, asked risk.Asked) Nobody {
 	case risk.KindURL:
 		name = hostOf(name)
 	}
-	for labels := 1 + strings.Count(name, "."); labels > int(asked.Scope.Length) && labels > 1; labels-- {
+	for labels := 1 + strings.Count(name, "."); labels > int(lookup.Scope.Length) && labels > 1; labels-- {
 		_, name, _ = strings.Cut(name, ".")
 	}
 	switch {
@@ -123,14 +123,14 @@ func NobodyAsked(s Subject, asked risk.Asked) Nobody {
 	return Somebody
 }
 
-// HasNumber reports whether the part of an identifier after its last slash has two different digits
-// and no sign of masking. This is a quick test. Most identifiers that pass are no placeholders. The
-// tokens of the few placeholders that pass are in [Keyring.NobodyTokens].
+// HasNumber reports whether the part of raw after the last slash contains two different digits and
+// is not masked. It is a fast way to rule out most placeholders. The tokens of the few placeholders
+// that pass this test are in [Keyring.NobodyTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
-		currentBits := maskBits[raw[i]]
-		foundBits |= currentBits | previousBits&currentBits&markX<<1 // two x in a row are a sign of masking
+		currentBits := characterBits[raw[i]]
+		foundBits |= currentBits | previousBits&currentBits&markX<<1 // two x in a row set markMasked
 		previousBits = currentBits
 	}
 	digits := foundBits & (markX - 1)
@@ -142,8 +142,8 @@ const (
 	markMasked = markX << 1
 )
 
-// maskBits has a bit for each digit, and for the characters that mask digits.
-var maskBits = func() (bits [256]uint16) {
+// characterBits maps the digits to bits 0 to 9, x and X to markX, and * to markMasked.
+var characterBits = func() (bits [256]uint16) {
 	for digit := range 10 {
 		bits['0'+digit] = 1 << digit
 	}
@@ -153,27 +153,27 @@ var maskBits = func() (bits [256]uint16) {
 
 func lastPart(value string) string { return value[strings.LastIndexByte(value, '/')+1:] }
 
-// isPublicSuffix uses the list of publicsuffix.org. Each name without a dot counts as a suffix.
+// isPublicSuffix uses the list of publicsuffix.org. Any name without a dot counts as a suffix.
 func isPublicSuffix(name string) bool {
 	suffix, _ := publicsuffix.PublicSuffix(name)
 	return suffix == name
 }
 
-// unrouted are the address ranges that nobody can have on the internet, from IANA's registries of
-// special-purpose addresses. The ranges for documentation and benchmarks are missing, because
-// examples and tests use them.
-var unrouted = prefixes("0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
+// privateRanges are the address ranges that are not routed on the internet, according to IANA's
+// registries of special-purpose addresses. The ranges for documentation and benchmarks are omitted,
+// because examples and tests use them.
+var privateRanges = mustParsePrefixes("0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
 	"192.168.0.0/16", "255.255.255.255/32", "::/127", "fc00::/7", "fe80::/10")
 
-func prefixes(texts ...string) (list []netip.Prefix) {
+func mustParsePrefixes(texts ...string) (list []netip.Prefix) {
 	for _, text := range texts {
 		list = append(list, netip.MustParsePrefix(text))
 	}
 	return list
 }
 
-// UnroutedIP reports whether an address belongs to a private network. For most other addresses, the
-// first two characters are enough, so a check is not slowed down.
+// UnroutedIP reports whether an address belongs to a private network. For speed, it rules out most
+// public addresses by their first two characters.
 func UnroutedIP(raw string) bool {
 	if len(raw) < 2 {
 		return false
@@ -196,25 +196,25 @@ func UnroutedIP(raw string) bool {
 }
 
 func isUnrouted(p netip.Prefix) bool {
-	for _, unroutedRange := range unrouted {
-		if unroutedRange.Bits() <= p.Bits() && unroutedRange.Contains(p.Addr()) {
+	for _, privateRange := range privateRanges {
+		if privateRange.Bits() <= p.Bits() && privateRange.Contains(p.Addr()) {
 			return true
 		}
 	}
 	return false
 }
 
-// isPlaceholder recognises words for a missing value, long numbers that repeat one digit, and ids
-// that thousands of devices have.
+// isPlaceholder reports whether value is a word for a missing value, a run of one digit, or an id
+// that thousands of devices share.
 func isPlaceholder(value string) bool {
 	if len(value) > 64 {
 		return false
 	}
-	if isDigits(value) { // most numbers end here, and no word has only digits
+	if isDigits(value) { // fast path: no need to look for words
 		return isZeros(value) || isRepeated(value) || sharedDevices[value]
 	}
 	lower := strings.ToLower(value)
-	if placeholders[lower] || missingNames[lower] || isZeros(value) {
+	if placeholderWords[lower] || missingNames[lower] || isZeros(value) {
 		return true
 	}
 	plain := separators.Replace(lower)
@@ -223,35 +223,35 @@ func isPlaceholder(value string) bool {
 
 var separators = strings.NewReplacer("-", "", ":", "", ".", "", " ", "")
 
-// isZeros also recognises 0x0000 and 00:00:00.
+// isZeros reports whether value consists of zeros, as in 0000, 0x0000 or 00:00:00.
 func isZeros(value string) bool {
 	digits := strings.TrimPrefix(separators.Replace(value), "0x")
 	return digits != "" && strings.Trim(digits, "0") == ""
 }
 
-// missingNames are words for a missing value, and titles of columns. None of them is a complete
-// name of a person or company, although Null can be a family name.
+// missingNames are words for a missing value, and column titles. None is the full name of a person
+// or company, although Null can be a family name.
 var missingNames = func() map[string]bool {
 	words := newSet("(null)", "[null]", "-", "--", "---", "?", "??", "???", "同上", "合计", "总计", "小计", "测试", "姓名", "账号", "账户", "卡号", "手机号", "商户号", "商户编号", "终端号", "设备号", "设备编号")
 	maps.Copy(words, missingWords)
 	return words
 }()
 
-// placeholders are further words for a missing value, which can be names.
-var placeholders = newSet("na", "nan", "no", "x", "xx", "xxx", "xxxx", "#ref!", "#value!", "#name?", "#div/0!", "#null!", "#num!", "tbd", "default", "test",
+// placeholderWords also mark a missing value, but are accepted as names of persons and companies.
+var placeholderWords = newSet("na", "nan", "no", "x", "xx", "xxx", "xxxx", "#ref!", "#value!", "#name?", "#div/0!", "#null!", "#num!", "tbd", "default", "test",
 	"true", "false", "imei", "imsi", "device_id", "deviceid", "merchant_id", "terminal_id", "store_id", "account_no")
 
-// sharedDevices are ids that many devices have, without separators. They include the MAC address
-// that Android shows to apps, the Android id of a whole series of telephones, and serial numbers
-// that were never set.
+// sharedDevices are ids that many devices share, written without separators. They include the dummy
+// MAC address that Android shows to apps, the Android id of a whole series of phones, and default
+// serial numbers.
 var sharedDevices = newSet("020000000000", "9774d56d682e549c", "ffffffffffff", "ffffffffffffffff", "ffffffffffffffffffffffffffffffff", "0123456789abcdef", "123456789012345", "012345678912345")
 
-// nullMailboxes are the parts before the @ that systems write if there is no mailbox. They are
-// placeholders only at public providers. At other domains, somebody may have such a mailbox.
+// nullMailboxes are the local parts that systems write when they have no e-mail address. They count
+// as placeholders only at public providers. At other domains, such a mailbox may be real.
 var nullMailboxes = newSet("null", "(null)", "n/a", "nil", "none", "undefined")
 
-// mailProviders are the domains where anybody can open a mailbox. Providers of mailboxes that exist
-// for only a few minutes are missing, because a listing of their domain is useful.
+// mailProviders are the domains where anybody can open a mailbox. Providers of disposable mailboxes
+// are omitted, because listing their domains is useful.
 var mailProviders = newSet("gmail.com", "googlemail.com", "outlook.com", "outlook.cn", "hotmail.com", "hotmail.co.uk", "hotmail.fr", "hotmail.de", "live.com", "live.cn",
 	"live.co.uk", "msn.com", "yahoo.com", "yahoo.cn", "yahoo.com.cn", "yahoo.co.jp", "yahoo.co.uk", "yahoo.co.in", "yahoo.fr", "yahoo.de", "yahoo.com.br",
 	"ymail.com", "rocketmail.com", "icloud.com", "me.com", "mac.com", "aol.com", "proton.me", "protonmail.com", "pm.me", "gmx.com", "gmx.de", "gmx.net", "gmx.at",
@@ -266,9 +266,9 @@ var mailProviders = newSet("gmail.com", "googlemail.com", "outlook.com", "outloo
 	"privaterelay.appleid.com", "mail.qq.com")
 
 func newSet(words ...string) map[string]bool {
-	all := make(map[string]bool, len(words))
+	set := make(map[string]bool, len(words))
 	for _, word := range words {
-		all[word] = true
+		set[word] = true
 	}
-	return all
+	return set
 }

@@ -51,7 +51,7 @@ func TestNobodyOf(t *testing.T) {
 				t.Errorf("UnroutedIP is wrong about %s", value)
 			}
 			if got := NobodyOf(s); got != test.want {
-				t.Errorf("%s %s %s, want: it %s", test.kind, value, got, test.want)
+				t.Errorf("%s %s: got %q, want %q", test.kind, value, got, test.want)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func TestNobodyOf(t *testing.T) {
 // A listing of a mail provider does not apply to its mailboxes, but it applies to the provider's
 // web pages.
 func TestNobodyAsked(t *testing.T) {
-	ring := keyringOf(t, 1)
+	ring := newTestKeyring(t, 1)
 	for _, test := range []struct {
 		kind   risk.Kind
 		value  string
@@ -89,13 +89,13 @@ func TestNobodyAsked(t *testing.T) {
 			t.Fatalf("a check of %s does not look up %s", test.value, test.listed)
 		}
 		if got := NobodyAsked(s, listed); got != test.want {
-			t.Errorf("%s listed, %s asked: the listing %s, want: %s", test.listed, test.value, got, test.want)
+			t.Errorf("listing of %s, check of %s: got %q, want %q", test.listed, test.value, got, test.want)
 		}
 	}
 }
 
 func TestNobodyTokens(t *testing.T) {
-	ring := keyringOf(t, 1, 2)
+	ring := newTestKeyring(t, 1, 2)
 	tokens := ring.NobodyTokens()
 	for _, test := range []struct {
 		kind  risk.Kind
@@ -111,18 +111,18 @@ func TestNobodyTokens(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, asked := range ask(ring, nil, s.Kind, s.Scope, s.Value) {
-			if tokens[asked] != test.want {
-				t.Errorf("%s %s in epoch %d %s, want: it %s", test.kind, test.value, asked.Epoch, tokens[asked], test.want)
+		for _, lookup := range ask(ring, nil, s.Kind, s.Scope, s.Value) {
+			if tokens[lookup] != test.want {
+				t.Errorf("%s %s in epoch %d: got %q, want %q", test.kind, test.value, lookup.Epoch, tokens[lookup], test.want)
 			}
 		}
 	}
 }
 
-// A program may send only tokens. So a node must recognise a value that does not identify a single
-// party by the token of the value or of its substitute; see [Askable].
+// A client may send only tokens (keyed hashes) instead of identifiers. The node must then recognise
+// a placeholder by its token, or by the token of the substitute that [Askable] returns.
 func TestSubstitutesHaveKnownTokens(t *testing.T) {
-	ring := keyringOf(t, 1)
+	ring := newTestKeyring(t, 1)
 	tokens := ring.NobodyTokens()
 	for kind, values := range map[risk.Kind][]string{
 		risk.KindDevice: {"NULL", "86123****1234"}, risk.KindAccount: {"102/6222****1234"}, risk.KindMerchant: {"null/880000"}, risk.KindEmail: {"***@qq.com", "null@gmail.com"},
@@ -133,7 +133,7 @@ func TestSubstitutesHaveKnownTokens(t *testing.T) {
 			if err != nil {
 				t.Fatal(value, err)
 			}
-			if asked := ring.Itself(Askable(s))[0]; tokens[asked] == Somebody {
+			if lookup := ring.Itself(Askable(s))[0]; tokens[lookup] == Somebody {
 				t.Errorf("%s %s has a substitute whose token is not known", kind, value)
 			}
 		}
@@ -141,13 +141,13 @@ func TestSubstitutesHaveKnownTokens(t *testing.T) {
 }
 
 func BenchmarkNobodyTokens(b *testing.B) {
-	ring := keyringOf(b, 1)
+	ring := newTestKeyring(b, 1)
 	for b.Loop() {
 		b.ReportMetric(float64(len(ring.NobodyTokens())), "tokens")
 	}
 }
 
-func keyringOf(t testing.TB, epochs ...risk.Epoch) *Keyring {
+func newTestKeyring(t testing.TB, epochs ...risk.Epoch) *Keyring {
 	t.Helper()
 	var keys []Key
 	for _, epoch := range epochs {

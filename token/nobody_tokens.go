@@ -10,23 +10,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NobodyTokens returns the tokens of common values that do not identify a single party, under each
-// key in use, with the reasons. With these tokens, a node recognises such values in checks that
-// have only tokens. The list cannot be complete, because there are too many such values; see
-// [Askable]. The token of a MailProvider has the kind domain, and must be ignored only in checks of
+// NobodyTokens returns the tokens (keyed hashes) of common values that do not identify a single
+// party, such as "null", under every key in use. A node needs them to recognise these values in a
+// check that contains only tokens. The map cannot be complete; see [Askable].
+//
+// A MailProvider token has the kind domain. Callers must ignore such a token only when they check
 // an e-mail address.
 func (r *Keyring) NobodyTokens() map[risk.Asked]Nobody {
 	values := nobodyValues()
 	tokens := make(map[risk.Asked]Nobody, len(values))
 	for i := range values {
-		for _, asked := range r.Itself(values[i].subject) {
-			tokens[asked] = values[i].reason
+		for _, lookup := range r.Itself(values[i].subject) {
+			tokens[lookup] = values[i].reason
 		}
 	}
 	return tokens
 }
 
-// nobodyValue is a value that does not identify a single party, in normal form, with the reason.
+// nobodyValue is a normalised value that does not identify a single party.
 type nobodyValue struct {
 	subject Subject
 	reason  Nobody
@@ -69,10 +70,10 @@ var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 	for kind, s := range substitutes {
 		add(kind, strings.TrimSuffix(s.Value, "/32"))
 	}
-	for length := 8; length < 32; length++ { // if only ranges are listed, checks look up only ranges
+	for length := 8; length < 32; length++ { // a check may look up only the enclosing ranges
 		add(risk.KindIP, fmt.Sprintf("0.0.0.0/%d", length))
 	}
-	for _, p := range unrouted {
+	for _, p := range privateRanges {
 		add(risk.KindIP, p.String())
 		add(risk.KindIP, p.Addr().String())
 		add(risk.KindIP, p.Addr().Next().String())
@@ -80,11 +81,12 @@ var nobodyValues = sync.OnceValue(func() (values []nobodyValue) {
 	return values
 })
 
-// Askable replaces some subjects before their tokens are made. If a value does not identify a
-// single party, the node must recognise this from the token. For addresses in private networks,
-// placeholders at any acquirer, and masked numbers, there are too many values for
-// [Keyring.NobodyTokens]. So Askable returns one substitute for all of them, whose token is in that
-// list. For a masked mailbox, the list has the substitute only if the domain is a public provider.
+// Askable returns the subject whose tokens a client should send in place of s.
+//
+// There are too many private addresses, masked numbers and acquirer/placeholder pairs to include in
+// [Keyring.NobodyTokens]. Askable replaces each such value with a substitute that is included, so
+// the node can still recognise it. The substitute for a masked mailbox is included only if the
+// domain is a public mail provider.
 func Askable(s Subject) Subject {
 	switch s.Kind {
 	case risk.KindDevice, risk.KindMiniProgram:
@@ -92,12 +94,12 @@ func Askable(s Subject) Subject {
 			return substitutes[s.Kind]
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		if name, named := strings.CutPrefix(s.Value, namePrefix); NobodyOf(s) != Somebody && (!named || !missingNames[name]) {
+		if name, isName := strings.CutPrefix(s.Value, namePrefix); NobodyOf(s) != Somebody && (!isName || !missingNames[name]) {
 			return substitutes[s.Kind]
 		}
 	case risk.KindEmail:
-		if at := strings.LastIndexByte(s.Value, '@'); isMasked(s.Value[:at]) {
-			return Subject{Kind: s.Kind, Value: "null" + s.Value[at:]} // a check also looks up the domain
+		if atSign := strings.LastIndexByte(s.Value, '@'); isMasked(s.Value[:atSign]) {
+			return Subject{Kind: s.Kind, Value: "null" + s.Value[atSign:]} // keep the domain, which is looked up too
 		}
 	case risk.KindIP, risk.KindURL, risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
 		if NobodyOf(s) != Somebody {
@@ -107,7 +109,7 @@ func Askable(s Subject) Subject {
 	return s
 }
 
-// substitutes has the substitute of each kind; see [Askable].
+// substitutes maps each kind to its substitute; see [Askable].
 var substitutes = func() map[risk.Kind]Subject {
 	values := map[risk.Kind]Subject{}
 	for kind, value := range map[risk.Kind]string{risk.KindIP: "0.0.0.0", risk.KindURL: "http://0.0.0.0/", risk.KindMerchant: "null/null",
@@ -122,10 +124,10 @@ var substitutes = func() map[risk.Kind]Subject {
 	return values
 }()
 
-// placeholderValues returns zeros of each length, and the placeholder words. Each word has the
-// letter cases that systems use, because a device id keeps its letter case in normal form.
+// placeholderValues returns runs of zeros and the placeholder words. It returns each word in the
+// common letter cases, because device ids are case-sensitive.
 func placeholderValues() (values []string) {
-	for _, words := range []map[string]bool{missingNames, placeholders} {
+	for _, words := range []map[string]bool{missingNames, placeholderWords} {
 		for _, word := range slices.Sorted(maps.Keys(words)) {
 			values = append(values, word, strings.ToUpper(word), strings.ToUpper(word[:1])+word[1:])
 		}
@@ -136,24 +138,24 @@ func placeholderValues() (values []string) {
 	for id := range sharedDevices {
 		values = append(values, id, strings.ToUpper(id))
 		if len(id) == 12 {
-			values = append(values, macOf(id, ":"), macOf(id, "-"), strings.ToUpper(macOf(id, ":")))
+			values = append(values, formatMAC(id, ":"), formatMAC(id, "-"), strings.ToUpper(formatMAC(id, ":")))
 		}
 	}
 	return append(values, "00000000-0000-0000-0000-000000000000", "00:00:00:00:00:00", "00-00-00-00-00-00")
 }
 
-// repeatedDigits returns numbers that repeat one digit, in the lengths that identifiers have.
+// repeatedDigits returns runs of one digit, in the usual lengths of identifiers.
 func repeatedDigits() (values []string) {
 	for digit := '1'; digit <= '9'; digit++ {
 		for length := minRepeated; length <= 20; length++ {
 			values = append(values, strings.Repeat(string(digit), length))
 		}
-		values = append(values, uuidOf(string(digit)))
+		values = append(values, repeatAsUUID(string(digit)))
 	}
-	return append(values, uuidOf("f"))
+	return append(values, repeatAsUUID("f"))
 }
 
-func uuidOf(digit string) string {
+func repeatAsUUID(digit string) string {
 	var parts []string
 	for _, length := range []int{8, 4, 4, 4, 12} {
 		parts = append(parts, strings.Repeat(digit, length))
@@ -161,7 +163,7 @@ func uuidOf(digit string) string {
 	return strings.Join(parts, "-")
 }
 
-func macOf(digits, separator string) string {
+func formatMAC(digits, separator string) string {
 	var parts []string
 	for pair := range slices.Chunk([]byte(digits), 2) {
 		parts = append(parts, string(pair))
@@ -169,17 +171,17 @@ func macOf(digits, separator string) string {
 	return strings.Join(parts, separator)
 }
 
-// suffixValues returns the domains of countries and the usual suffixes below them. The library does
-// not return its complete list. If a node gets a domain itself and not only its token, it can look
-// up the domain in the complete list.
+// suffixValues returns common top-level domains, all country domains, and the usual suffixes below
+// the latter. They are generated because package publicsuffix does not export its list. A node that
+// receives the domain in plain text consults the full list instead.
 func suffixValues() (names []string) {
-	second := []string{"com", "net", "org", "gov", "edu", "ac", "co", "or", "ne", "go", "mil", "info", "biz", "gob", "gouv", "ltd", "plc", "me", "nom", "id", "web"}
+	secondLevelLabels := []string{"com", "net", "org", "gov", "edu", "ac", "co", "or", "ne", "go", "mil", "info", "biz", "gob", "gouv", "ltd", "plc", "me", "nom", "id", "web"}
 	names = append(names, "com", "net", "org", "info", "biz", "top", "xyz", "shop", "site", "online", "vip", "club", "app", "dev", "cc")
 	for a := 'a'; a <= 'z'; a++ {
 		for b := 'a'; b <= 'z'; b++ {
 			country := string([]rune{a, b})
 			names = append(names, country)
-			for _, label := range second {
+			for _, label := range secondLevelLabels {
 				names = append(names, label+"."+country)
 			}
 		}

@@ -12,12 +12,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// example is a spelling with its normal form, which is empty if the spelling is refused.
+// example is a spelling and its normal form. An empty normal form means that the spelling is
+// refused.
 type example struct{ written, normal string }
 
-// kindManual is the description of a kind on the page. If you change a normal form, add its
-// spellings here. They appear on the page, and a test checks them.
-type kindManual struct {
+// kindDoc is the section of docs/identifiers.md about one kind of identifier. If you change a
+// normal form, add examples here. They appear on the page, and a test verifies them.
+type kindDoc struct {
 	kind         risk.Kind
 	zh, form     string
 	alsoLookedUp string // further values that a check looks up
@@ -25,7 +26,7 @@ type kindManual struct {
 	examples     []example
 }
 
-var kindManuals = []kindManual{
+var kindDocs = []kindDoc{
 	{kind: risk.KindIP, zh: "IP 地址", form: "address or prefix, always with its length", alsoLookedUp: "every listed prefix around it",
 		placeholders: []string{"10.0.0.6", "127.0.0.1"}, examples: []example{
 			{"192.0.2.1", "192.0.2.1/32"}, {"192.0.2.0/24", "192.0.2.0/24"}, {"2001:DB8:0:0::1", "2001:db8::1/128"}, {"::ffff:192.0.2.1", "192.0.2.1/32"},
@@ -82,16 +83,16 @@ For every kind, white space around the value does not count, nor do quotation ma
 | kind | 中文 | normal form | a check also looks up |
 |---|---|---|---|
 `)
-	for _, m := range kindManuals {
-		fmt.Fprintf(page, "| [`%s`](#%s) | %s | %s | %s |\n", m.kind, m.kind, m.zh, m.form, m.alsoLookedUp)
+	for _, doc := range kindDocs {
+		fmt.Fprintf(page, "| [`%s`](#%s) | %s | %s | %s |\n", doc.kind, doc.kind, doc.zh, doc.form, doc.alsoLookedUp)
 	}
 	page.WriteString("\nA `name/…` is a weak identifier, because several parties can have the same name. Its listing advises at most `step_up`.\n")
-	for _, m := range kindManuals {
-		fmt.Fprintf(page, "\n## %s\n\n| written | normal form |\n|---|---|\n", m.kind)
-		for _, e := range m.examples {
+	for _, doc := range kindDocs {
+		fmt.Fprintf(page, "\n## %s\n\n| written | normal form |\n|---|---|\n", doc.kind)
+		for _, e := range doc.examples {
 			result := "`" + e.normal + "`"
 			if e.normal == "" {
-				result = "refused: " + strings.ReplaceAll(refusalOf(t, m.kind, e.written), "|", `\|`)
+				result = "refused: " + strings.ReplaceAll(refusalText(t, doc.kind, e.written), "|", `\|`)
 			}
 			fmt.Fprintf(page, "| `%s` | %s |\n", strings.TrimSpace(e.written), result)
 		}
@@ -101,12 +102,12 @@ For every kind, white space around the value does not count, nor do quotation ma
 	docs.Check(t, "../docs/identifiers.md", page.String())
 }
 
-func refusalOf(t *testing.T, kind risk.Kind, raw string) string {
+func refusalText(t *testing.T, kind risk.Kind, raw string) string {
 	t.Helper()
 	s, err := Normalise(kind, raw)
 	refused, ok := errors.AsType[*risk.Error](err)
 	if !ok {
-		t.Errorf("%s: %q is not refused, and gives %q", kind, raw, s.Value)
+		t.Errorf("%s: Normalise(%q) = %q, want an error", kind, raw, s.Value)
 		return ""
 	}
 	return refused.Text
@@ -164,19 +165,19 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 | the value | 中文 | for example | instead |
 |---|---|---|---|
 `)
-	shown := map[Nobody][]string{MailProvider: {"`qq.com`"}}
-	for _, m := range kindManuals {
-		for _, value := range m.placeholders {
-			s, _ := Normalise(m.kind, value)
-			if reason := NobodyOf(s); len(shown[reason]) < 5 {
-				shown[reason] = append(shown[reason], fmt.Sprintf("%s `%s`", m.kind, value))
+	examplesByReason := map[Nobody][]string{MailProvider: {"`qq.com`"}}
+	for _, doc := range kindDocs {
+		for _, value := range doc.placeholders {
+			s, _ := Normalise(doc.kind, value)
+			if reason := NobodyOf(s); len(examplesByReason[reason]) < 5 {
+				examplesByReason[reason] = append(examplesByReason[reason], fmt.Sprintf("%s `%s`", doc.kind, value))
 			}
 		}
 	}
 	for reason := Placeholder; reason < nobodyCount; reason++ {
-		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(shown[reason], ", "), reason.Cure())
+		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Cure())
 	}
-	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(missingNames), codeList(placeholders), minRepeated, codeList(nullMailboxes))
+	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. In other places than a name also: %s. So do zeros alone, another digit alone in %d places or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), the number of a merchant, terminal or store behind an acquirer `null`, and mailboxes %s at a public provider.\n", codeList(missingNames), codeList(placeholderWords), minRepeated, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
 	page.WriteString("\nPublic suffixes are those of [publicsuffix.org](https://publicsuffix.org).\n")
 }
@@ -187,16 +188,16 @@ func codeList(words map[string]bool) string {
 
 func TestSpellingsOfTheIdentifiersPageAreRight(t *testing.T) {
 	documentedKinds := map[risk.Kind]bool{}
-	for _, m := range kindManuals {
-		documentedKinds[m.kind] = true
-		for _, e := range m.examples {
-			if s, err := Normalise(m.kind, e.written); s.Value != e.normal || (err != nil) != (e.normal == "") {
-				t.Errorf("%s: the normal form of %q is %q, %v; the page has %q", m.kind, e.written, s.Value, err, e.normal)
+	for _, doc := range kindDocs {
+		documentedKinds[doc.kind] = true
+		for _, e := range doc.examples {
+			if s, err := Normalise(doc.kind, e.written); s.Value != e.normal || (err != nil) != (e.normal == "") {
+				t.Errorf("%s: the normal form of %q is %q, %v; the page has %q", doc.kind, e.written, s.Value, err, e.normal)
 			}
 		}
-		for _, value := range m.placeholders {
-			if s, err := Normalise(m.kind, value); err != nil || NobodyOf(s) == Somebody {
-				t.Errorf("%s: %q is no placeholder (%v), but the page has it as one", m.kind, value, err)
+		for _, value := range doc.placeholders {
+			if s, err := Normalise(doc.kind, value); err != nil || NobodyOf(s) == Somebody {
+				t.Errorf("%s: the page lists %q as a placeholder, but it is not (error: %v)", doc.kind, value, err)
 			}
 		}
 	}

@@ -2,9 +2,8 @@ package token
 
 import "github.com/risknet/risknet/risk"
 
-// pairBytes maps the characters of a simple pair to their normal form: letters to capitals, and
-// digits and usual separators to themselves. All other characters are zero. A pair is an identifier
-// of the form CODE/number.
+// pairBytes maps each character allowed in a simple pair to its normal form, and all other
+// characters to zero. A pair is an identifier of the form CODE/number.
 var pairBytes = func() (upper [256]byte) {
 	for c := byte('0'); c <= '9'; c++ {
 		upper[c] = c
@@ -19,10 +18,10 @@ var pairBytes = func() (upper [256]byte) {
 // pairKinds are the kinds whose identifiers are pairs.
 var pairKinds = [risk.Kinds]bool{risk.KindMerchant: true, risk.KindTerminal: true, risk.KindStore: true, risk.KindAccount: true}
 
-// askPair appends the tokens of a pair that is in normal form, or differs from it only in letter
-// case. Most pairs from programs are of this form. It returns the same tokens as askText, but needs
-// fewer allocations. It returns false for all other values.
-func (r *Keyring) askPair(dst []risk.Asked, kind risk.Kind, raw string) (_ []risk.Asked, isPair bool) {
+// appendPairTokens is a fast path for askText that allocates less. It appends the tokens of raw if
+// raw is a pair that needs no normalisation other than upper-casing, as most pairs sent by programs
+// do. Otherwise it returns false.
+func (r *Keyring) appendPairTokens(dst []risk.Asked, kind risk.Kind, raw string) (_ []risk.Asked, isPair bool) {
 	var buffer [64]byte
 	if !pairKinds[kind] || len(raw) > len(buffer) {
 		return dst, false
@@ -52,10 +51,10 @@ func (r *Keyring) askPair(dst []risk.Asked, kind risk.Kind, raw string) (_ []ris
 	if value := buffer[:len(raw)]; r.codes == nil {
 		dst = ask(r, dst, kind, risk.Scope{}, value)
 	} else {
-		dst = r.askCodes(dst, kind, string(value))
+		dst = r.appendCodeTokens(dst, kind, string(value))
 	}
 	if kind == risk.KindAccount {
-		dst = r.askCard(dst, raw)
+		dst = r.appendCardTokens(dst, raw)
 	}
 	return dst, true
 }

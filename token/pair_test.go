@@ -20,29 +20,29 @@ func newPairRings(t testing.TB) (rings []*Keyring) {
 	return []*Keyring{ring, ring.WithCodes(codes)}
 }
 
-// compareAskPair fails the test if askPair returns other tokens than askText. It reports whether askPair
-// has accepted the value for any kind.
-func compareAskPair(t *testing.T, rings []*Keyring, raw string) (isPair bool) {
+// comparePairTokens fails the test if appendPairTokens and askText return different tokens. It
+// reports whether appendPairTokens accepted the value for any kind.
+func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool) {
 	t.Helper()
 	for _, ring := range rings {
 		for kind := risk.Kind(1); kind < risk.Kinds; kind++ {
-			got, isPairOfKind := ring.askPair(nil, kind, raw)
+			got, isPairOfKind := ring.appendPairTokens(nil, kind, raw)
 			if !isPairOfKind {
 				if len(got) != 0 {
-					t.Fatalf("%s %q: askPair returns %d tokens for a value that is no pair", kind, raw, len(got))
+					t.Fatalf("%s %q: appendPairTokens returns %d tokens for a value that is not a pair", kind, raw, len(got))
 				}
 				continue
 			}
 			isPair = true
 			if want, err := ring.askText(nil, kind, raw, &ScopesInUse{}); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("%s %q: askPair returns %v, askText %v, %v", kind, raw, got, want, err)
+				t.Fatalf("%s %q: appendPairTokens returns %v, askText %v, %v", kind, raw, got, want, err)
 			}
 		}
 	}
 	return isPair
 }
 
-func TestAskPairAgreesWithAskText(t *testing.T) {
+func TestPairFastPathAgreesWithAskText(t *testing.T) {
 	rings, pairs := newPairRings(t), 0
 	parts := []string{"102", "icbkcnbj", "ICBKCNBJXXX", "102100099996", "AB", "x", "E+", "1e+18", "6222020000000000000", "4111111111111111", "z9", "0", "-", "_", ".", "/", "/", "/", " ", "'", "é", "none", "NULL"}
 	r := rand.New(rand.NewPCG(1, 2))
@@ -51,7 +51,7 @@ func TestAskPairAgreesWithAskText(t *testing.T) {
 		for range 1 + r.IntN(5) {
 			raw += parts[r.IntN(len(parts))]
 		}
-		if compareAskPair(t, rings, raw) {
+		if comparePairTokens(t, rings, raw) {
 			pairs++
 		}
 	}
@@ -65,7 +65,7 @@ func FuzzPair(f *testing.F) {
 	for _, raw := range []string{"a/b", "102/6222020000000000000", "ICBKCNBJ/1", "a/b-c", "a/1e+18", "a.b/_"} {
 		f.Add(raw)
 	}
-	f.Fuzz(func(t *testing.T, raw string) { compareAskPair(t, rings, raw) })
+	f.Fuzz(func(t *testing.T, raw string) { comparePairTokens(t, rings, raw) })
 }
 
 func TestHasNumber(t *testing.T) {
@@ -73,7 +73,7 @@ func TestHasNumber(t *testing.T) {
 		"a/12": true, "12/a": false, "a/11": false, "a/1*2": false, "12xx34": false, "1x2": true, "1xX2": false, "x/x12": true, "": false, "102/000": false, "é1 2": true,
 	} {
 		if got := HasNumber(raw); got != want {
-			t.Errorf("%q: %v", raw, got)
+			t.Errorf("HasNumber(%q) = %v", raw, got)
 		}
 	}
 }

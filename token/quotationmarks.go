@@ -11,8 +11,8 @@ var errQuotationMark = &fault{"has a quotation mark in it", "write the value wit
 // quotePairs are the pairs of marks that programs and people put around a value.
 var quotePairs = [][2]string{{`="`, `"`}, {`b'`, `'`}, {`b"`, `"`}, {`"`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"”", "”"}, {"‘", "’"}, {"’", "’"}, {"＂", "＂"}, {"「", "」"}, {"『", "』"}, {"«", "»"}}
 
-// openingMarks are marks that people put before a value, so that a spreadsheet does not read it as
-// a number. They have no closing mark.
+// openingMarks are the marks that people put before a value to stop a spreadsheet from treating it
+// as a number. They have no closing mark.
 const openingMarks = "'‘’`"
 
 // TrimQuotationMarks removes the quotation marks that programs put around a value: "x", 'x', ="x", `x,
@@ -33,7 +33,7 @@ func TrimQuotationMarks(raw string) string {
 
 func trimMark(raw string) string {
 	if c := raw[0]; isDigit(c) || c|0x20 >= 'a' && c|0x20 <= 'z' && (c != 'b' || len(raw) < 2 || raw[1] != '\'' && raw[1] != '"') {
-		return raw // nearly all values begin in this way, and have no marks
+		return raw // fast path: no opening mark
 	}
 	for _, pair := range quotePairs {
 		if inner, hasOpeningMark := strings.CutPrefix(raw, pair[0]); hasOpeningMark {
@@ -48,8 +48,8 @@ func trimMark(raw string) string {
 	return raw
 }
 
-// respellNumber returns a number from an acquirer or another system unchanged, because such numbers have
-// only one spelling. It refuses quotation marks.
+// respellNumber refuses quotation marks and otherwise returns raw unchanged. It handles identifiers
+// with only one spelling, such as merchant numbers.
 func respellNumber(raw string) (string, error) {
 	if strings.IndexByte(raw, '"') >= 0 || strings.IndexByte(raw, '`') >= 0 {
 		return "", errQuotationMark

@@ -9,14 +9,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// People write one identifier in several ways, such as John@example.org and john@example.org. The
-// first release treats some of these spellings as different values. Its normal forms cannot change,
-// because listings under them must always be found. So the functions in this file change the
-// spelling first, and the first release's function then makes the normal form of the new spelling.
-// So old and new programs make the same token of a value that is in normal form.
+// One identifier can have several spellings, such as John@example.org and john@example.org.
+// Normalisation reduces them to one normal form, which is then hashed to a token.
+//
+// The normalisers of the first release treat some spellings as different values. They cannot
+// change, because existing listings must still be found. So the functions in this file run first
+// and unify the spelling. As a result, old and new programs compute the same token for a value that
+// is already in normal form.
 
-// respellings change an identifier to the spelling of its normal form. They return the same string
-// if it already has this spelling.
+// respellings contains the function that unifies the spelling of each kind.
 var respellings = [risk.Kinds]func(raw string) (string, error){
 	risk.KindMerchant:    respellNumber,
 	risk.KindTerminal:    respellNumber,
@@ -34,7 +35,7 @@ var respellings = [risk.Kinds]func(raw string) (string, error){
 	risk.KindWallet:      respellWallet,
 }
 
-// validators refuse normal values that cannot exist.
+// validators refuse normalised values that are well-formed but cannot exist.
 var validators = [risk.Kinds]func(value string) error{
 	risk.KindPerson:  validateDocument,
 	risk.KindCompany: validateDocument,
@@ -44,8 +45,8 @@ var validators = [risk.Kinds]func(value string) error{
 }
 
 func respell(kind risk.Kind, raw string) (string, error) {
-	if plain := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(plain, '@') >= 0 { // "a"@b is a mailbox
-		raw = plain
+	if trimmed := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // "a"@b is a mailbox
+		raw = trimmed
 	}
 	if change := respellings[kind]; change != nil {
 		return change(raw)
@@ -58,7 +59,8 @@ var (
 	errQuoted    = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
 )
 
-// isShortened recognises numbers such as 6.22202E+18, alone or after a slash.
+// isShortened reports whether value, or its part after the last slash, is in scientific notation,
+// such as 6.22202E+18.
 func isShortened(value string) bool {
 	n := len(value)
 	if n < 4 || value[n-3] != '+' && value[n-2] != '+' {
@@ -72,34 +74,33 @@ func isShortened(value string) bool {
 	return isDigits(strings.Replace(mantissa, ".", "", 1))
 }
 
-// respellEmail also changes the part before the @ to lower case. By the standard, only the
-// mailbox's own server knows whether letter case matters there (RFC 5321, section 2.4). In
-// practice, no provider has two mailboxes that differ only in letter case.
+// respellEmail lower-cases the local part. RFC 5321, section 2.4, allows it to be case-sensitive,
+// but in practice no provider has two mailboxes that differ only in case.
 func respellEmail(raw string) (string, error) {
-	plain := raw[0] != '"'
-	for i := 0; i < len(raw) && plain; i++ {
-		plain = raw[i] < utf8.RuneSelf && !isCapital(raw[i])
+	isLowerASCII := raw[0] != '"'
+	for i := 0; i < len(raw) && isLowerASCII; i++ {
+		isLowerASCII = raw[i] < utf8.RuneSelf && !isCapital(raw[i])
 	}
-	if plain {
+	if isLowerASCII {
 		return raw, nil
 	}
-	at := strings.LastIndexByte(raw, '@')
-	if at <= 0 {
+	atSign := strings.LastIndexByte(raw, '@')
+	if atSign <= 0 {
 		return raw, nil
 	}
-	local := norm.NFC.String(strings.ToLower(norm.NFC.String(raw[:at])))
+	local := norm.NFC.String(strings.ToLower(norm.NFC.String(raw[:atSign])))
 	if len(local) > 2 && local[0] == '"' && closingQuote(local) == len(local) {
 		if inner := unquoted(local[1 : len(local)-1]); !isAtom(inner) {
 			local = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(inner) + `"`
 		}
 	}
-	return local + "@" + lowerSharpS(raw[at+1:]), nil
+	return local + "@" + lowerSharpS(raw[atSign+1:]), nil
 }
 
 func respellDomain(raw string) (string, error) { return lowerSharpS(raw), nil }
 
-// lowerSharpS replaces the capital ẞ by ß. Otherwise, ẞ would become ss in a domain, while ß stays,
-// and one name would have two forms.
+// lowerSharpS replaces the capital ẞ with ß. Domain normalisation would turn ẞ into ss but keep ß,
+// so one name would have two forms.
 func lowerSharpS(name string) string { return strings.ReplaceAll(name, "ẞ", "ß") }
 
 func respellURL(raw string) (string, error) {
@@ -107,18 +108,18 @@ func respellURL(raw string) (string, error) {
 		return raw, nil
 	}
 	scheme, rest, found := strings.Cut(raw, "://")
-	host := len(rest)
+	hostEnd := len(rest)
 	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
-		host = i
+		hostEnd = i
 	}
-	if !found || !strings.Contains(rest[:host], "ẞ") {
+	if !found || !strings.Contains(rest[:hostEnd], "ẞ") {
 		return raw, nil
 	}
-	return scheme + "://" + lowerSharpS(rest[:host]) + rest[host:], nil
+	return scheme + "://" + lowerSharpS(rest[:hostEnd]) + rest[hostEnd:], nil
 }
 
-// normalisePayCode returns the normal form of a payment code of WeChat. Letter case matters in such
-// a code, but the first release would treat the code as a host and ignore the case.
+// normalisePayCode returns the normal form of a WeChat payment code. These codes are
+// case-sensitive, but the URL normaliser would treat the code as a host name and lower-case it.
 func normalisePayCode(kind risk.Kind, raw string) (string, bool) {
 	if kind != risk.KindURL || raw[0]|0x20 != 'w' || len(raw) < len(payCodeScheme) || !strings.EqualFold(raw[:len(payCodeScheme)], payCodeScheme) {
 		return "", false
@@ -137,9 +138,8 @@ func normalisePayCode(kind risk.Kind, raw string) (string, bool) {
 
 const payCodeScheme = "wxp://"
 
-// respellDevice changes those ids that systems write in several ways. UUIDs and MAC addresses get
-// lower case, MAC addresses get colons, and an IMEI loses its separators. Other ids keep their
-// letter case, because it may matter.
+// respellDevice lower-cases UUIDs and MAC addresses, writes MAC addresses with colons, and removes
+// the separators from an IMEI. Other ids may be case-sensitive and stay unchanged.
 func respellDevice(raw string) (string, error) {
 	switch len(raw) {
 	case len("{00000000-0000-0000-0000-000000000000}"):
@@ -167,21 +167,21 @@ func isUUID(s string) bool { return isHexWith(s, "-", 8, 13, 18, 23) }
 
 // isHexWith reports whether a text consists of hex digits, except for a separator at each of the
 // given indexes.
-func isHexWith(s, separator string, places ...int) bool {
+func isHexWith(s, separator string, separatorIndexes ...int) bool {
 	for i := range len(s) {
-		if len(places) > 0 && i == places[0] {
+		if len(separatorIndexes) > 0 && i == separatorIndexes[0] {
 			if s[i] != separator[0] {
 				return false
 			}
-			places = places[1:]
+			separatorIndexes = separatorIndexes[1:]
 		} else if unhex(s[i]) > 15 {
 			return false
 		}
 	}
-	return len(places) == 0
+	return len(separatorIndexes) == 0
 }
 
-// dropGap removes spaces and other separators of numbers, and also the slash of an IMEI.
+// dropGap is a mapping for strings.Map that removes slashes, spaces and other digit separators.
 func dropGap(r rune) rune {
 	if r == '/' || r < utf8.RuneSelf && isGap(r) {
 		return -1

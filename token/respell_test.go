@@ -113,9 +113,8 @@ func TestSpellingsOfNames(t *testing.T) {
 	testRefused(t, risk.KindCompany, []refusedCase{{"ZZ/CH/1", "ISO 3166-1"}})
 }
 
-// Programs put quotation marks around values, for example if a JSON text was quoted twice, if the
-// cell of a spreadsheet must stay text, or if Python writes bytes. These marks are not part of the
-// value.
+// Quotation marks appear around a value when JSON was quoted twice, when a spreadsheet cell was
+// forced to text, or when Python printed bytes. They are not part of the value.
 func TestQuotationMarksAroundAValueAreRemoved(t *testing.T) {
 	for _, quoted := range []string{`"x"`, `'x'`, "`x`", "`x", "'x", "‘x’", "“x”", `="x"`, `'"x"'`, "'`x", `b'x'`, `" x "`, "「x」"} {
 		testAccepted(t, risk.KindMerchant, []acceptedCase{{strings.Replace(quoted, "x", "0102/7103", 1), "0102/7103"}})
@@ -132,9 +131,9 @@ func TestQuotationMarksAroundAValueAreRemoved(t *testing.T) {
 	testRefused(t, risk.KindDevice, []refusedCase{{`"AbCd`, "quotation mark"}, {`{"id":"AbCd"}`, "quotation mark"}})
 }
 
-// writtenIdentifiers draws an identifier in many spellings. Some of them are from lists that the
-// first release has imported.
-func writtenIdentifiers(t *rapid.T) (risk.Kind, string) {
+// drawIdentifier draws an identifier in a random spelling. Some of the spellings come from lists
+// imported with the first release.
+func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 	shapes := map[risk.Kind]string{
 		risk.KindEmail:   `[A-Za-zÉé.]{1,8}@[A-Za-zß]{1,6}\.(org|EXAMPLE)`,
 		risk.KindPerson:  `name/[A-Za-zÉß]{1,6}(, | |•|\.)[A-Za-z']{1,6}( [A-Z]\.)?`,
@@ -152,43 +151,42 @@ func writtenIdentifiers(t *rapid.T) (risk.Kind, string) {
 	return kind, rapid.StringMatching(shapes[kind]).Draw(t, "raw")
 }
 
-// Programs of the first release and newer programs use the same networks. A check by a newer
-// program finds an older listing under each spelling with which the first release finds it.
-// Listings that are made under protocol 2 or older are found by both.
+// Old and new programs share a network. If the first release finds a listing under some spelling, a
+// new program must find it too. Both must find listings created under protocol version 2 or older.
 func TestOlderListingsAreFound(t *testing.T) {
 	keyring := ringOf(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
-		kind, raw := writtenIdentifiers(t)
-		first, err := token.NormaliseFirst(kind, raw)
+		kind, raw := drawIdentifier(t)
+		oldForm, err := token.NormaliseFirst(kind, raw)
 		if err != nil {
 			return
 		}
-		listing := risk.Asked{Kind: kind, Scope: first.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, first.Value)}
-		asked, refused := keyring.Ask(nil, kind, raw, token.AllScopes())
-		if !slices.Contains(asked, listing) {
-			t.Fatalf("%s %q: a check does not look up %q", kind, raw, first.Value)
+		listing := risk.Asked{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
+		lookups, askErr := keyring.Ask(nil, kind, raw, token.AllScopes())
+		if !slices.Contains(lookups, listing) {
+			t.Fatalf("%s %q: a check does not look up %q", kind, raw, oldForm.Value)
 		}
-		if refused != nil {
+		if askErr != nil {
 			return
 		}
 		s, err := token.Normalise(kind, raw)
 		if err != nil && kind == risk.KindPhone {
-			return // a check does not use the phone plans of all countries
+			return // Normalise validates phone numbers more strictly than Ask
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		if listed := keyring.Listed(s); !slices.Contains(listed, listing) {
-			t.Fatalf("%s %q: a node of the first release would not find it as %q", kind, raw, first.Value)
+			t.Fatalf("%s %q: a node of the first release would not find it as %q", kind, raw, oldForm.Value)
 		}
 		if firstForm, err := token.NormaliseFirst(kind, s.Value); (err != nil || firstForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
-			t.Fatalf("%s %q: programs of the first release make %q of the normal form %q", kind, raw, firstForm.Value, s.Value)
+			t.Fatalf("%s %q: the first release computes %q from the normal form %q", kind, raw, firstForm.Value, s.Value)
 		}
 	})
 }
 
-// Under protocol 3, a listing has one token for all spellings, and replaces listings under the
-// normal forms of the first release.
+// From protocol version 3 on, all spellings share one token. A new listing replaces listings under
+// the first release's normal forms.
 func TestAllSpellingsHaveOneListing(t *testing.T) {
 	ring := ringOf(t, 1).Under(3)
 	for kind, spellings := range map[risk.Kind][]string{
@@ -209,11 +207,11 @@ func TestAllSpellingsHaveOneListing(t *testing.T) {
 			} else if got != want {
 				t.Errorf("%s: %q and %q get different listings", kind, spelling, spellings[0])
 			}
-			first, err := token.NormaliseFirst(kind, spelling)
+			oldForm, err := token.NormaliseFirst(kind, spelling)
 			if err != nil {
 				t.Fatal(err)
 			}
-			olderListing := risk.Asked{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, first.Value)}
+			olderListing := risk.Asked{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
 			if olderListing != want && !slices.Contains(ring.Replaced(s), olderListing) {
 				t.Errorf("%s: an older listing of %q would remain beside the new one", kind, spelling)
 			}

@@ -48,7 +48,7 @@ func respellCompany(raw string) (string, error) {
 	return namePrefix + strings.Join(joinInitials(strings.Fields(folded[len(namePrefix):])), " "), nil
 }
 
-// joinInitials joins single letters that follow each other: S.A. becomes SA.
+// joinInitials joins consecutive single letters, so that "s a" becomes "sa".
 func joinInitials(words []string) []string {
 	var out []string
 	isAfterLetter := false
@@ -64,16 +64,16 @@ func joinInitials(words []string) []string {
 	return out
 }
 
-// nameMarks replaces marks that different keyboards and systems use for the same purpose, and
-// removes marks that some of them leave out.
+// nameMarks unifies the variants of middle dots and apostrophes, and replaces commas and full stops
+// with spaces.
 var nameMarks = strings.NewReplacer(
 	"•", "·", "‧", "·", "・", "·", "･", "·", "∙", "·", "⋅", "·", "●", "·",
 	"’", "'", "‘", "'", "‛", "'", "ʼ", "'", "ʻ", "'", "`", "'", "´", "'", "′", "'", "＇", "'",
 	",", " ", "，", " ", "、", " ", ".", " ", "．", " ",
 )
 
-// respellDocument changes an identifier of the form country/document/number. It replaces UK by GB,
-// and removes the brackets around a check digit.
+// respellDocument respells an identifier of the form country/document/number. It replaces UK with
+// GB, and removes the brackets around a check digit.
 func respellDocument(raw string) string {
 	if len(raw) > 3 && strings.EqualFold(raw[:3], "UK/") {
 		raw = "GB/" + raw[3:]
@@ -85,8 +85,8 @@ func respellDocument(raw string) string {
 	return raw[:slash] + strings.NewReplacer("(", "", ")", "", "（", "", "）", "").Replace(raw[slash:])
 }
 
-// validateDocument refuses a document with an unknown country, and a date of birth in the future.
-// Names and credit codes are valid.
+// validateDocument refuses a document with an unknown country, a date of birth in the future, or a
+// wrong Hong Kong check digit. It accepts all names and credit codes.
 func validateDocument(value string) error {
 	if len(value) < 3 || value[2] != '/' {
 		return validateBirth(value)

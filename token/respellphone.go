@@ -7,16 +7,15 @@ import (
 )
 
 var (
-	errPhoneSheet = &fault{"ends in .0, as a spreadsheet writes a number", "give the column the format text, and write the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
-	errPhoneDigit = &fault{"has a digit too few or too many for its country", "check the digits", "位数不正确，请核对"}
+	errPhoneSpreadsheet = &fault{"ends in .0, as a spreadsheet writes a number", "give the column the format text, and write the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
+	errPhoneLength      = &fault{"has a digit too few or too many for its country", "check the digits", "位数不正确，请核对"}
 )
 
-// respellPhone accepts Chinese numbers as people dial them and systems export them: with 86 but
-// without +, with the 0 of long-distance calls, with brackets around the country code, and with
-// full-width characters.
+// respellPhone accepts common ways of writing Chinese numbers: 86 without +, the long-distance
+// prefix 0, brackets around the country code, and full-width characters.
 func respellPhone(raw string) (string, error) {
 	if strings.HasSuffix(raw, ".0") {
-		return "", errPhoneSheet
+		return "", errPhoneSpreadsheet
 	}
 	text := raw
 	if !isASCII(text) {
@@ -53,7 +52,8 @@ func halfWidth(r rune) rune {
 	return r
 }
 
-// isChineseLandline recognises a 0, an area code, and a subscriber's number of 7 or 8 digits.
+// isChineseLandline reports whether digits consists of 0, an area code, and a 7- or 8-digit
+// subscriber number.
 func isChineseLandline(digits string) bool {
 	switch {
 	case len(digits) < 11 || digits[0] != '0' || digits[1] == '0':
@@ -65,18 +65,19 @@ func isChineseLandline(digits string) bool {
 	}
 }
 
-// minPlanLength is the shortest length at which a number is compared with its country's phone plan.
-// Shorter numbers belong to services, such as +86 95588 of a bank, and the plans lack most of them.
+// minPlanLength is the minimum length at which a number is validated against its country's
+// numbering plan. Shorter numbers are service numbers, such as a bank's +86 95588, and the plans
+// omit most of them.
 const minPlanLength = 9
 
-// validatePhone refuses a number that is not in its country's phone plan, if a number with one
-// digit more or less would be. Other unknown numbers are accepted, because they may be newer than
-// the plan.
+// validatePhone refuses a number that is invalid in its country's numbering plan but would be valid
+// with one digit more or less. It accepts other invalid numbers, because they may be newer than the
+// plan.
 func validatePhone(value string) error {
 	if isChineseMobile(value) {
 		return nil
 	}
-	if err := phoneHasDigits(value); err != nil {
+	if err := validatePhoneLength(value); err != nil {
 		return err
 	}
 	parsed, err := phonenumbers.Parse(value, "ZZ")
@@ -84,22 +85,22 @@ func validatePhone(value string) error {
 		return err
 	}
 	if phonenumbers.IsPossibleNumberWithReason(parsed) == phonenumbers.IS_POSSIBLE_LOCAL_ONLY || isValidPhone(value[:len(value)-1]) {
-		return errPhoneDigit
+		return errPhoneLength
 	}
 	for digit := '0'; digit <= '9'; digit++ {
 		if isValidPhone(value + string(digit)) {
-			return errPhoneDigit
+			return errPhoneLength
 		}
 	}
 	return nil
 }
 
-// phoneHasDigits is the quick part of validatePhone. Checks use only this part. It refuses Chinese
-// mobile numbers and North American numbers with a wrong length.
-func phoneHasDigits(value string) error {
+// validatePhoneLength refuses Chinese mobile numbers and North American numbers of the wrong
+// length. It is the only part of validatePhone that is fast enough for payment checks.
+func validatePhoneLength(value string) error {
 	if len(value) != 14 && len(value) > 4 && strings.HasPrefix(value, "+861") && value[4] >= '3' ||
 		len(value) != 12 && strings.HasPrefix(value, "+1") {
-		return errPhoneDigit
+		return errPhoneLength
 	}
 	return nil
 }

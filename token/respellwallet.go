@@ -15,21 +15,21 @@ var (
 	errWalletCheck  = &fault{"fails its checksum", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
 )
 
-// respellWallet finds the chain of an address, and changes the address to the spelling of its
-// normal form.
+// respellWallet determines the blockchain of an address and returns chain:address in a uniform
+// spelling.
 func respellWallet(raw string) (string, error) {
 	if !isASCII(raw) {
 		raw = norm.NFKC.String(raw) // this also changes a full-width colon
 	}
 	name, addr, hasChain := strings.Cut(raw, ":")
 	if !hasChain {
-		return respellWalletAlone(raw)
+		return respellWalletWithoutColon(raw)
 	}
-	written, addr := strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(addr)
-	if walletOperators[written] != nil {
-		return normaliseOperatorWallet(raw, written, addr)
+	lowerName, addr := strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(addr)
+	if walletOperators[lowerName] != nil {
+		return normaliseOperatorWallet(raw, lowerName, addr)
 	}
-	chain, known := findChain(written)
+	chain, known := findChain(lowerName)
 	if chain == "" {
 		chain = chainByForm(addr)
 	}
@@ -37,32 +37,31 @@ func respellWallet(raw string) (string, error) {
 	case chain == "" && known:
 		return "", errWalletAsset
 	case chain == "":
-		return normaliseOperatorWallet(raw, written, addr)
+		return normaliseOperatorWallet(raw, lowerName, addr)
 	case isEVM(addr) && base58Versions[chain] == nil:
 		chain = "eth"
 	}
 	respelled := addr
-	if respellAddress := addressForms[chain]; respellAddress != nil {
+	if respellAddress := addressNormalisers[chain]; respellAddress != nil {
 		var err error
 		if respelled, err = respellAddress(addr); err != nil {
 			return "", err
 		}
 	}
-	if respelled == addr && (written == chain || chainOf[written] == chain) {
+	if respelled == addr && (lowerName == chain || chainOf[lowerName] == chain) {
 		return raw, nil
 	}
 	return chain + ":" + respelled, nil
 }
 
-// addressForms has functions that verify an address and return its normal form, for chains where the
-// first release did not do both.
-var addressForms = map[string]func(addr string) (string, error){
+// addressNormalisers verify and normalise the addresses of chains for which the basic normaliser,
+// firstForm, does not.
+var addressNormalisers = map[string]func(addr string) (string, error){
 	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
 }
 
-// bech32Address verifies an address with a readable part, the digit 1, and data with a checksum
-// (BIP 173).
+// bech32Address verifies a Bech32 address (BIP 173) and returns it in lower case.
 func bech32Address(addr string) (string, error) {
 	separator := strings.LastIndexByte(addr, '1')
 	if separator <= 0 || len(addr)-separator < 8 {
@@ -78,8 +77,8 @@ func bech32Address(addr string) (string, error) {
 	return lower, nil
 }
 
-// cardanoAddress verifies an address. It returns addresses from the chain's first years unchanged
-// and without verification, because they have another form.
+// cardanoAddress verifies a Bech32 address. It returns addresses in Cardano's legacy format
+// unverified.
 func cardanoAddress(addr string) (string, error) {
 	if lower := strings.ToLower(addr); strings.HasPrefix(lower, "addr") || strings.HasPrefix(lower, "stake") {
 		return bech32Address(addr)
@@ -95,8 +94,8 @@ func solanaAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// tronAddress also accepts an address as 21 bytes in hex, as the chain's programs write it. It does
-// not verify other forms, because firstForm does.
+// tronAddress converts an address of 21 bytes in hex to base 58. It leaves other forms for
+// firstForm to verify.
 func tronAddress(addr string) (string, error) {
 	if len(addr) == 42 && addr[:2] == "41" {
 		if payload, err := hex.DecodeString(addr); err == nil {
@@ -130,7 +129,8 @@ func rippleAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// stellarAddress verifies an address of a version, a key and a checksum in base 32 (SEP 23).
+// stellarAddress verifies a base 32 address, which consists of a version, a key and a checksum (SEP
+// 23).
 func stellarAddress(addr string) (string, error) {
 	upper := strings.ToUpper(addr)
 	data, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(upper)
@@ -144,17 +144,16 @@ func stellarAddress(addr string) (string, error) {
 	return upper, nil
 }
 
-// The first byte of a TON address says whether money that cannot be delivered returns to its
-// sender. An account has an address with each of these bytes. The normal form is the address with
-// which the money returns.
+// The first byte of a TON address specifies whether undeliverable money bounces back to the sender.
+// Every account has both addresses. The bounceable address is the normal form.
 const (
-	tonBounces, tonKeeps = 0x11, 0x51
-	tonBytes             = 36
+	tonBounceable, tonNonBounceable = 0x11, 0x51
+	tonBytes                        = 36
 )
 
 func tonAddress(addr string) (string, error) {
 	var data [tonBytes]byte
-	if chain, account, raw := strings.Cut(addr, ":"); raw {
+	if chain, account, isRawForm := strings.Cut(addr, ":"); isRawForm {
 		id, err := hex.DecodeString(account)
 		if err != nil || len(id) != 32 || chain != "0" && chain != "-1" {
 			return "", errWalletForm
@@ -163,29 +162,29 @@ func tonAddress(addr string) (string, error) {
 			data[1] = 0xff
 		}
 		copy(data[2:], id)
-		return tonText(data, tonBounces), nil
+		return formatTON(data, tonBounceable), nil
 	}
 	decoded, err := base64.RawURLEncoding.DecodeString(tonURLSafe.Replace(addr))
-	if err != nil || len(decoded) != tonBytes || decoded[0] != tonBounces && decoded[0] != tonKeeps {
+	if err != nil || len(decoded) != tonBytes || decoded[0] != tonBounceable && decoded[0] != tonNonBounceable {
 		return "", errWalletForm
 	}
 	copy(data[:], decoded)
 	if crc16(data[:34]) != binary.BigEndian.Uint16(data[34:]) {
 		return "", errWalletCheck
 	}
-	return tonText(data, tonBounces), nil
+	return formatTON(data, tonBounceable), nil
 }
 
 var tonURLSafe = strings.NewReplacer("+", "-", "/", "_")
 
-func tonText(data [tonBytes]byte, flag byte) string {
+func formatTON(data [tonBytes]byte, flag byte) string {
 	data[0] = flag
 	binary.BigEndian.PutUint16(data[34:], crc16(data[:34]))
 	return base64.RawURLEncoding.EncodeToString(data[:])
 }
 
-// formerTON returns the other spellings of an address that is in normal form.
-func formerTON(addr string) []string {
+// otherTONSpellings returns the other spellings of a normalised TON address.
+func otherTONSpellings(addr string) []string {
 	decoded, err := base64.RawURLEncoding.DecodeString(addr)
 	if err != nil || len(decoded) != tonBytes {
 		return nil
@@ -195,9 +194,9 @@ func formerTON(addr string) []string {
 	if data[1] != 0 {
 		chain = "-1:"
 	}
-	keeps := tonText(data, tonKeeps)
-	forms := []string{keeps, chain + hex.EncodeToString(data[2:34])}
-	for _, text := range []string{addr, keeps} {
+	nonBounceable := formatTON(data, tonNonBounceable)
+	forms := []string{nonBounceable, chain + hex.EncodeToString(data[2:34])}
+	for _, text := range []string{addr, nonBounceable} {
 		if standard := strings.NewReplacer("-", "+", "_", "/").Replace(text); standard != text {
 			forms = append(forms, standard)
 		}

@@ -10,27 +10,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Some wallets, such as K PLUS or the digital yuan, have a number at their operator instead of an
-// address on a chain. The normal form of such a wallet is operator:number.
+// Some wallets, such as K PLUS or the digital yuan, are identified by an operator and a number
+// rather than by a blockchain address. Their normal form is operator:number.
 
 var (
-	errWalletNumber = &fault{"has no number that is valid for a wallet", "write the wallet's name and its number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
-	errWalletNobody = &fault{"names no operator that has wallets", "write the wallet's name and its number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNumber     = &fault{"has no number that is valid for a wallet", "write the wallet's name and its number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNoOperator = &fault{"names no operator that has wallets", "write the wallet's name and its number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
 )
 
-// walletOperator is an operator that this version knows even without the directory of institution
-// codes. Calling is the calling code of its country, and trunk the prefix of national calls.
+// walletOperator is a built-in operator, which needs no entry in the directory of institution
+// codes.
 type walletOperator struct {
 	institution
-	calling, trunk string
+	callingCode, trunkPrefix string
 }
 
-// operatorGroups has the operators by the country whose phone numbers they use. Each text has all
-// names of one operator, and the normal form uses the first name. The first release treated each
-// name as a different wallet, so a check looks up all of them.
+// operatorGroups lists the built-in operators by the country of their phone numbers. Each string
+// contains all names of one operator, and the first name is the normal form. The first release
+// treated each name as a different wallet, so a check looks up all of them.
 var operatorGroups = []struct {
-	calling, trunk string
-	names          []string
+	callingCode, trunkPrefix string
+	names                    []string
 }{
 	{"", "", []string{
 		"ecny e-cny dcep digital-yuan digital-rmb 数字人民币 数币",
@@ -51,12 +51,12 @@ var operatorGroups = []struct {
 	{"+976", "", []string{"hipay hi-pay"}},
 }
 
-// walletOperators has the operators by each of their names, in the form of foldOperator.
+// walletOperators indexes the built-in operators by each of their names, folded with foldOperator.
 var walletOperators = func() map[string]*walletOperator {
 	byName := map[string]*walletOperator{}
 	for _, country := range operatorGroups {
 		for _, line := range country.names {
-			operator := &walletOperator{calling: country.calling, trunk: country.trunk}
+			operator := &walletOperator{callingCode: country.callingCode, trunkPrefix: country.trunkPrefix}
 			for _, name := range strings.Fields(line) {
 				if isASCII(name) {
 					operator.names = append(operator.names, name)
@@ -68,14 +68,14 @@ var walletOperators = func() map[string]*walletOperator {
 	return byName
 }()
 
-// foldOperator keeps only the letters and digits of a name, in lower case. So K PLUS and k-plus
-// have the same result.
+// foldOperator lower-cases a name and keeps only its letters and digits, so that "K PLUS" and
+// "k-plus" are equal.
 func foldOperator(name string) string {
-	plain := true
-	for i := 0; i < len(name) && plain; i++ {
-		plain = 'a' <= name[i] && name[i] <= 'z' || isDigit(name[i])
+	isFolded := true
+	for i := 0; i < len(name) && isFolded; i++ {
+		isFolded = 'a' <= name[i] && name[i] <= 'z' || isDigit(name[i])
 	}
-	if plain {
+	if isFolded {
 		return name
 	}
 	return strings.Map(func(r rune) rune {
@@ -89,18 +89,17 @@ func foldOperator(name string) string {
 // operatorSuffixes are words that people write between the operator's name and the number.
 var operatorSuffixes = []string{"钱包编号", "钱包账号", "钱包号", "电子钱包", "钱包", "錢包", "编号", "账号", "ewallet", "wallet", "id", "no"}
 
-// parseOperator returns the name of an operator as in normal values, and the operator. The operator
-// is nil if this version does not know it. The name is empty if the text cannot be the name of an
-// operator.
+// parseOperator returns the normalised name of an operator, or "" if the text cannot be such a
+// name. It also returns the built-in operator of that name, if there is one.
 func parseOperator(name string) (string, *walletOperator) {
-	folded, known := lookupOperator(name)
-	if known != nil {
-		return known.names[0], known
+	folded, builtin := lookupOperator(name)
+	if builtin != nil {
+		return builtin.names[0], builtin
 	}
 	if open := strings.IndexAny(name, "(（"); open >= 0 { // such as Touch 'n Go (Malaysia)
 		for _, part := range []string{name[:open], name[open:]} {
-			if _, known = lookupOperator(part); known != nil {
-				return known.names[0], known
+			if _, builtin = lookupOperator(part); builtin != nil {
+				return builtin.names[0], builtin
 			}
 		}
 	}
@@ -110,12 +109,11 @@ func parseOperator(name string) (string, *walletOperator) {
 	return folded, nil
 }
 
-// WalletOperator returns the normal form of the name of a wallet's operator, such as kplus for K PLUS.
-// It is empty if the text cannot be such a name. isKnown reports whether this version knows the
-// operator without the directory of institution codes.
+// WalletOperator returns the normalised name of a wallet operator, such as kplus for K PLUS, or ""
+// if the text cannot be such a name. isKnown reports whether the operator is built in.
 func WalletOperator(name string) (normal string, isKnown bool) {
-	normal, known := parseOperator(name)
-	return normal, known != nil
+	normal, builtin := parseOperator(name)
+	return normal, builtin != nil
 }
 
 func lookupOperator(name string) (folded string, operator *walletOperator) {
@@ -125,8 +123,8 @@ func lookupOperator(name string) (folded string, operator *walletOperator) {
 	}
 	for shorter := folded; ; {
 		previous := shorter
-		for _, end := range operatorSuffixes {
-			if rest, hasSuffix := strings.CutSuffix(shorter, end); hasSuffix && rest != "" {
+		for _, suffix := range operatorSuffixes {
+			if rest, hasSuffix := strings.CutSuffix(shorter, suffix); hasSuffix && rest != "" {
 				shorter = rest
 				break
 			}
@@ -137,33 +135,32 @@ func lookupOperator(name string) (folded string, operator *walletOperator) {
 	}
 }
 
-// genericNames are words that people write before any number. They name no operator.
+// genericNames are labels that people write before any number. They do not identify an operator.
 var genericNames = newSet("wallet", "ewallet", "id", "no", "number", "account", "acct", "phone", "mobile", "tel", "user", "userid", "uid", "address", "addr",
 	"钱包", "錢包", "电子钱包", "钱包编号", "钱包账号", "钱包号", "钱包地址", "地址", "编号", "手机", "电话", "用户", "用户号", "数字钱包", "境外钱包")
 
-// normaliseOperatorWallet returns the normal form of a wallet with the given operator and number.
-// If this version does not know the operator, it may still be in the directory of institution
-// codes. But then the number must consist mainly of digits. Otherwise, an address with a misspelt
-// chain would be accepted as such a wallet.
+// normaliseOperatorWallet returns operator:number. An operator that is not built in is accepted,
+// because it may be in the directory of institution codes. In that case the number must consist
+// mainly of digits, so that an address with a misspelt chain is not mistaken for a wallet number.
 func normaliseOperatorWallet(raw, name, number string) (string, error) {
-	operator, known := parseOperator(name)
+	operator, builtin := parseOperator(name)
 	if name == "" {
 		return "", errWalletName
 	}
 	if operator == "" {
-		return "", errWalletNobody
+		return "", errWalletNoOperator
 	}
 	number = strings.TrimSpace(number)
 	if !isASCII(number) {
 		number = norm.NFKC.String(number)
 	}
-	plain := walletBrackets.Replace(joined(number))
-	if isDigits(strings.TrimPrefix(plain, "+")) {
-		number = known.nationalNumber(plain)
+	compact := walletBrackets.Replace(joined(number))
+	if isDigits(strings.TrimPrefix(compact, "+")) {
+		number = builtin.nationalNumber(compact)
 	} else if isShortened(number) {
 		return "", errShortened
 	}
-	if known == nil && !isWalletNumber(number) {
+	if builtin == nil && !isWalletNumber(number) {
 		return "", errChainUnknown
 	}
 	if len(number) < minWalletDigits || !strings.ContainsAny(number, "0123456789") {
@@ -182,13 +179,12 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 
 var walletBrackets = strings.NewReplacer("(", "", ")", "")
 
-// minWalletDigits is the shortest length of a wallet's number. Ports, years and serial numbers are
-// shorter.
+// minWalletDigits is the minimum length of a wallet number. It rules out years and most ports and
+// row numbers.
 const minWalletDigits = 5
 
-// isWalletNumber reports whether a text can be a number at an operator that this version does not
-// know: it has only digits and letters, at least half of them digits, and is shorter than the
-// addresses of chains.
+// isWalletNumber reports whether number is plausible for an operator that is not built in. It must
+// be alphanumeric, at least half digits, and shorter than a blockchain address.
 func isWalletNumber(number string) bool {
 	digits := 0
 	for _, c := range []byte(strings.TrimPrefix(number, "+")) {
@@ -202,19 +198,19 @@ func isWalletNumber(number string) bool {
 	return 2*digits >= len(number) && len(number) <= 24
 }
 
-// nationalNumber removes the calling code from a phone number of the operator's country. Most
-// operators use the national phone number as the number of the wallet.
+// nationalNumber converts a phone number of the operator's country to its national form. Most
+// operators use that form as the wallet number.
 func (o *walletOperator) nationalNumber(number string) string {
-	if o == nil || o.calling == "" {
+	if o == nil || o.callingCode == "" {
 		return number
 	}
-	for _, prefix := range []string{o.calling, "00" + o.calling[1:]} {
+	for _, prefix := range []string{o.callingCode, "00" + o.callingCode[1:]} {
 		if rest, hasCallingCode := strings.CutPrefix(number, prefix); hasCallingCode {
-			return o.trunk + strings.TrimPrefix(rest, "0")
+			return o.trunkPrefix + strings.TrimPrefix(rest, "0")
 		}
 	}
-	if rest, hasCallingCode := strings.CutPrefix(number, o.calling[1:]); hasCallingCode && minNationalDigits <= len(rest) && len(rest) <= maxNationalDigits && rest[0] != '0' {
-		return o.trunk + rest
+	if rest, hasCallingCode := strings.CutPrefix(number, o.callingCode[1:]); hasCallingCode && minNationalDigits <= len(rest) && len(rest) <= maxNationalDigits && rest[0] != '0' {
+		return o.trunkPrefix + rest
 	}
 	return number
 }
@@ -222,28 +218,28 @@ func (o *walletOperator) nationalNumber(number string) string {
 // The number of digits of a phone number, without the calling code and the trunk prefix.
 const minNationalDigits, maxNationalDigits = 8, 10
 
-// askWithCallingCode appends the tokens that a wallet has if its phone number is written with the
-// country's calling code. The first release treated such a spelling as another wallet.
-func (r *Keyring) askWithCallingCode(dst []risk.Asked, value string) []risk.Asked {
+// appendCallingCodeTokens appends the tokens for the wallet's phone number written with the country
+// calling code. The first release treated that spelling as a different wallet.
+func (r *Keyring) appendCallingCodeTokens(dst []risk.Asked, value string) []risk.Asked {
 	name, number, _ := strings.Cut(value, ":")
 	operator := walletOperators[name]
-	if operator == nil || operator.calling == "" || !isDigits(number) || !strings.HasPrefix(number, operator.trunk) {
+	if operator == nil || operator.callingCode == "" || !isDigits(number) || !strings.HasPrefix(number, operator.trunkPrefix) {
 		return dst
 	}
-	number = number[len(operator.trunk):]
+	number = number[len(operator.trunkPrefix):]
 	if len(number) < minNationalDigits || len(number) > maxNationalDigits {
 		return dst
 	}
 	var buffer [risk.MaxInstitutionNameBytes]byte
-	for _, calling := range []string{operator.calling, operator.calling[1:]} {
+	for _, calling := range []string{operator.callingCode, operator.callingCode[1:]} {
 		dst = ask(r, dst, risk.KindWallet, risk.Scope{}, append(append(append(append(buffer[:0], name...), ':'), calling...), number...))
 	}
 	return dst
 }
 
-// respellWalletAlone reads a wallet without a colon, such as K PLUS 0812345678, kplus/0812345678
-// and 数字人民币0022000012345678. It does not change an address without a chain.
-func respellWalletAlone(raw string) (string, error) {
+// respellWalletWithoutColon parses spellings such as K PLUS 0812345678, kplus/0812345678 and
+// 数字人民币0022000012345678. It returns a bare blockchain address unchanged.
+func respellWalletWithoutColon(raw string) (string, error) {
 	if !strings.ContainsFunc(raw, separatesOperator) {
 		return raw, nil
 	}
@@ -252,20 +248,19 @@ func respellWalletAlone(raw string) (string, error) {
 	}
 	const numberStart = "+0123456789"
 	name, number := "", ""
-	if at := strings.IndexAny(raw, numberStart); at > 0 {
-		name, number = raw[:at], raw[at:]
-	} else if end := strings.LastIndexAny(raw, numberStart); at == 0 { // such as 0812345678 (K PLUS)
+	if numberIndex := strings.IndexAny(raw, numberStart); numberIndex > 0 {
+		name, number = raw[:numberIndex], raw[numberIndex:]
+	} else if end := strings.LastIndexAny(raw, numberStart); numberIndex == 0 { // such as 0812345678 (K PLUS)
 		name, number = raw[end+1:], raw[:end+1]
 	}
-	if _, known := parseOperator(name); known == nil {
+	if _, builtin := parseOperator(name); builtin == nil {
 		return raw, nil
 	}
 	return normaliseOperatorWallet(raw, name, number)
 }
 
-// IsKnownWallet reports whether a wallet is an address on a known chain, or has an operator that this
-// version knows. It is a quick test that does not read the whole value. It returns false for
-// unusual spellings, even if the wallet is known.
+// IsKnownWallet reports whether raw is an address on a supported chain or a wallet of a built-in
+// operator. It is a fast approximation and returns false for unusual spellings.
 func IsKnownWallet(raw string) bool {
 	name, _, hasColon := strings.Cut(raw, ":")
 	if !hasColon {
@@ -275,8 +270,8 @@ func IsKnownWallet(raw string) bool {
 	return known || chains[name] || walletOperators[name] != nil
 }
 
-// separatesOperator reports whether a character can separate an operator's name from a number. No
-// address has such characters.
+// separatesOperator reports whether r can separate an operator's name from a number. Blockchain
+// addresses do not contain these characters.
 func separatesOperator(r rune) bool { return r >= utf8.RuneSelf || strings.ContainsRune(" /-(", r) }
 
 // addOperator adds an institution of the directory as an operator of wallets.
@@ -286,30 +281,30 @@ func (c *Codes) addOperator(entry *risk.InstitutionCode, now int64) {
 	}
 	inst, retired := &institution{}, entry.Names[0].RetiredAt != 0
 	add := func(name string, retired bool) {
-		if _, taken := c.names[risk.KindWallet][name]; !taken && len(inst.names) < maxAskedNames {
+		if _, taken := c.names[risk.KindWallet][name]; !taken && len(inst.names) < maxLookupNames {
 			inst.names = append(inst.names, name)
 			c.names[risk.KindWallet][name] = institutionName{inst, retired}
 		}
 	}
 	for i, name := range entry.Names {
-		written := strings.ToLower(name.Name)
-		operator, known := parseOperator(written)
-		if _, isChain := findChain(written); isChain || operator == "" || i > 0 && !name.AskedAt(now) {
+		lowerName := strings.ToLower(name.Name)
+		operator, builtin := parseOperator(lowerName)
+		if _, isChain := findChain(lowerName); isChain || operator == "" || i > 0 && !name.AskedAt(now) {
 			continue
 		}
 		add(operator, retired || name.RetiredAt != 0)
-		if known != nil {
-			for _, other := range known.names {
-				add(other, false)
+		if builtin != nil {
+			for _, alias := range builtin.names {
+				add(alias, false)
 			}
-		} else if hyphened := strings.ReplaceAll(written, " ", "-"); isChainName(hyphened) {
-			add(hyphened, false) // the first release has written the name like this
+		} else if hyphened := strings.ReplaceAll(lowerName, " ", "-"); isChainName(hyphened) {
+			add(hyphened, false) // the first release's spelling of the name
 		}
 	}
 }
 
-// findOperator returns the operator of a wallet in normal form, from the directory or from the list
-// of this version. An address on a chain has no operator.
+// findOperator returns the operator of a normalised wallet, from the directory or the built-in
+// list, and the index of the colon. The index is -1 for a blockchain address.
 func (c *Codes) findOperator(value string) (name institutionName, colon int) {
 	colon = strings.IndexByte(value, ':')
 	if colon < 0 || chains[value[:colon]] {

@@ -41,7 +41,7 @@ func TestPlaceholderWallets(t *testing.T) {
 	}
 }
 
-// A wallet that the first release has listed is found under each spelling of its operator.
+// A wallet listed by the first release is found under every spelling of its operator.
 func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 	directory := &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
@@ -49,7 +49,7 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 	}}
 	hasher := token.NewHasher(token.NewKey(1, secretOf(1)))
 	for _, ring := range []*token.Keyring{ringOf(t, 1), ringOf(t, 1).Under(3), ringOf(t, 1).Under(3).WithCodes(token.NewCodes(directory, 0))} {
-		for listed, asked := range map[string][]string{
+		for listed, checkedSpellings := range map[string][]string{
 			"kplus:0812345678":      {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
 			"k-plus:0812345678":     {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
 			"kplus:+66812345678":    {"kplus:0812345678", "kplus:+66812345678"},
@@ -61,9 +61,9 @@ func TestWalletsListedByTheFirstFormsAreFound(t *testing.T) {
 		} {
 			first, err := token.NormaliseFirst(risk.KindWallet, listed)
 			if err != nil || first.Value != listed {
-				t.Fatalf("the first release made %q of %q, %v", first.Value, listed, err)
+				t.Fatalf("the first release computed %q from %q, %v", first.Value, listed, err)
 			}
-			for _, raw := range asked {
+			for _, raw := range checkedSpellings {
 				got, err := ring.Ask(nil, risk.KindWallet, raw, token.ScopesInUse{})
 				if err != nil || !slices.Contains(got, risk.Asked{Kind: risk.KindWallet, Epoch: 1, Token: hasher.Token(risk.KindWallet, listed)}) {
 					t.Errorf("%q does not find %q (%v)", raw, listed, err)
@@ -107,7 +107,7 @@ func TestNormalWalletNeedsOneAllocation(t *testing.T) {
 		t.Skip("the race detector allocates")
 	}
 	ring, dst := ringOf(t, 1).Under(3), make([]risk.Asked, 0, 16)
-	if copies := testing.AllocsPerRun(100, func() { dst, _ = ring.Ask(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); copies > 1 {
-		t.Errorf("%v allocations; only the normal value needs one", copies)
+	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.Ask(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
+		t.Errorf("%v allocations; only the normal value needs one", allocs)
 	}
 }
