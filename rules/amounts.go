@@ -8,11 +8,11 @@ import (
 	"cel.dev/cel-go/common/ast"
 )
 
-// yuanAmount matches an amount in yuan in a text. The second group is 万 (ten thousand) if the text
-// has it.
+// yuanAmount matches an amount in yuan. The second group captures an optional 万 (ten thousand).
 var yuanAmount = regexp.MustCompile(`(?i)(\d[\d,]{0,14}) ?(万?) ?(?:yuan|元|CNY|RMB|人民币)`)
 
-// amountsInYuan returns the amounts in yuan that a reason names, such as "50,000 yuan" and "5 万元".
+// amountsInYuan returns the yuan amounts mentioned in a rule's reason text, such as "50,000 yuan"
+// or "5 万元".
 func amountsInYuan(reason string) map[int64]bool {
 	amounts := map[int64]bool{}
 	for _, match := range yuanAmount.FindAllStringSubmatch(reason, -1) {
@@ -28,15 +28,15 @@ func amountsInYuan(reason string) map[int64]bool {
 	return amounts
 }
 
-// reportYuan reports a condition that compares payment.amount, which is in fen, with a number that
-// the reason calls yuan. Its author probably forgot to multiply by 100.
-func (c *valueReview) reportYuan(compared []ast.Expr) {
-	for _, part := range compared {
-		amount, ok := c.constant(part)
+// reportYuan warns if payment.amount is compared with a number that the reason text mentions as
+// yuan. payment.amount is in fen, so the author probably forgot to multiply by 100.
+func (c *valueReview) reportYuan(operands []ast.Expr) {
+	for _, operand := range operands {
+		amount, ok := c.constant(operand)
 		if !ok || !c.yuan[amount] || amount <= 0 {
 			continue
 		}
-		if isInFen := amount%100 == 0 && c.yuan[amount/100]; !isInFen { // the reason names this amount in yuan and in fen
+		if isInFen := amount%100 == 0 && c.yuan[amount/100]; !isInFen { // no warning if amount/100 is mentioned too
 			c.report("payment.amount counts fen, and the reason says %d yuan; write %d in place of %d", amount, 100*amount, amount)
 		}
 	}

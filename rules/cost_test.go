@@ -2,10 +2,9 @@ package rules
 
 import "testing"
 
-// cel-go estimates the number of steps that a rule can take, and rules with too many steps are
-// refused. A rule set is used for years, and each version of the program estimates its cost again,
-// so the estimates must never change. If this test fails, keep the old cost model or the old
-// version of cel-go, and do not change the expected figures.
+// cel-go estimates the cost of each rule, and expensive rules are refused. Every new version of the
+// program estimates the stored rule sets again, so the estimates must never change. If this test
+// fails, keep the old cost model or the old version of cel-go. Do not change the expected figures.
 func TestEstimatedCostOfARuleStaysTheSame(t *testing.T) {
 	facts := newTable(defaultOffset)
 	environment, err := newEnvironment(facts)
@@ -31,7 +30,7 @@ func TestEstimatedCostOfARuleStaysTheSame(t *testing.T) {
 		}
 		got, err := environment.EstimateCost(checked, sizes{facts})
 		if err != nil || got.Max != want {
-			t.Errorf("%s: the estimated cost is %d, and was %d (%v)", expression, got.Max, want, err)
+			t.Errorf("%s: got cost %d, want %d (error: %v)", expression, got.Max, want, err)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FactGroup documents a fact that several subjects have. For example, payee.level and payer.level
-// are one group with the name level. The word WINDOW stands for each of [WindowNames]:
-// payee.count_1h is in the group count_WINDOW.
+// FactGroup documents a fact that exists for several subjects. A fact is a value that a rule can
+// read. For example, payee.level and payer.level form the group "level". In a group's name, WINDOW
+// stands for any of [WindowNames], so payee.count_1h belongs to "count_WINDOW".
 type FactGroup struct {
 	Name     string   // without the subject; for payment facts, the whole name
 	Type     string   // bool, int, string or list(int)
@@ -19,8 +19,7 @@ type FactGroup struct {
 	Subjects []string // any, roles and kinds; nil for payment facts and constants
 }
 
-// FactGroups returns the facts and constants of [FactDocs], with one group for all subjects that
-// have the same fact.
+// FactGroups returns the facts and constants of [FactDocs], with the facts grouped across subjects.
 func FactGroups() []FactGroup {
 	general := &table{byName: map[string]*fact{}}
 	general.addAbout("", "the subject", "", 0, nil)
@@ -55,9 +54,12 @@ func FactGroups() []FactGroup {
 	return append(groups, constants...)
 }
 
-// FactValues returns the possible values of a fact, if they are known and few enough to list: for a
-// text, the documented words, beginning with the most common; for a list of risk codes, the codes.
-// For a constant such as DENY, it returns the number. For all other names, it returns nil.
+// FactValues returns the possible values of a fact:
+//   - for a string fact, the documented values, most common first
+//   - for a list of risk codes, the codes
+//   - for a constant such as DENY, its number
+//
+// It returns nil if the values are unknown or too many to list.
 func FactValues(name string) []string {
 	if v := vocabularies[name]; v != nil {
 		return slices.Clone(v.words)

@@ -8,56 +8,54 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// CompileNew compiles a new rule set. It finds the same faults as [Compile], and also comments that
-// hide a part of a condition. This happens if YAML joins the lines of a condition: a comment in CEL
-// (the language of conditions) ends with its line, so it then hides the text of all lines after it.
-// Compile accepts such a condition, because the active rule set must mean the same on nodes of all
-// versions. CompileNew accepts it only if one of the known texts, such as the active set, has the
-// same rule.
+// CompileNew is a stricter [Compile] for new rule sets. It also refuses comments that accidentally
+// disable part of a condition.
+//
+// Conditions are written in CEL, where a comment runs to the end of the line. If YAML folds a
+// condition into one line, the comment swallows all following lines. Compile must accept this,
+// because the active set has to behave the same on nodes of all versions. CompileNew accepts it
+// only if the same rule occurs in one of the known rule sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set := parse(source)
 	set.sheet.isNew = true
 	for _, text := range known {
-		if other, err := Parse(text); err == nil {
-			set.sheet.known = append(set.sheet.known, other.Rules...)
+		if knownSet, err := Parse(text); err == nil {
+			set.sheet.known = append(set.sheet.known, knownSet.Rules...)
 		}
 	}
 	return compileSet(set, source)
 }
 
-// useOwnLines is the end of a message. It says how to write a condition so that YAML does not
-// change it.
-const useOwnLines = `; write "when: |" and put the condition on the next line, with more spaces before it`
+// useBlockScalarHint is appended to error messages about conditions that YAML has altered.
+const useBlockScalarHint = `; write "when: |" and put the condition on the next line, with more spaces before it`
 
-// findYAMLChange finds a part of a condition that YAML has removed or hidden without an error, and
-// returns a message about it. If the condition compiles in spite of the change, only new rules are
-// reported.
+// findYAMLChange returns an error message if YAML has silently removed or hidden part of a
+// condition. A condition that still compiles is reported only if the rule is new.
 func (s *sheet) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
-	isKnown := func(o *Rule) bool { return o.ID == r.ID && o.When == r.When }
+	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
 	if compiles && (!s.isNew || slices.ContainsFunc(s.known, isKnown)) {
 		return 0, ""
 	}
-	if at, found := s.findHidingComment(r.when); found {
-		return at, "the comment that begins with // hides the next line, because YAML joins the lines of a condition" + useOwnLines
+	if commentOffset, found := s.findHidingComment(r.when); found {
+		return commentOffset, "the comment that begins with // hides the next line, because YAML joins the lines of a condition" + useBlockScalarHint
 	}
 	if compiles {
 		return 0, ""
 	}
-	return 0, s.findYAMLSign(r.when)
+	return 0, s.explainAlteredCondition(r.when)
 }
 
-// conditionPart matches a line that looks like a part of a condition, and not like a sentence in
-// a comment.
+// conditionPart matches a line that looks like code rather than prose.
 var conditionPart = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
 
 // findHidingComment finds a comment that hides the following lines of the condition.
 func (s *sheet) findHidingComment(n *yaml.Node) (offset int, found bool) {
 	value := []rune(n.Value)
-	spans, _ := commentsIn(value)
+	spans, _ := findComments(value)
 	if len(spans) == 0 {
 		return 0, false
 	}
-	lines := s.linesOf(n, value)
+	lines := s.lineNumbers(n, value)
 	for _, comment := range spans {
 		for from := comment.from; from < comment.to; {
 			to := from + 1
@@ -74,11 +72,11 @@ func (s *sheet) findHidingComment(n *yaml.Node) (offset int, found bool) {
 	return 0, false
 }
 
-// commentSpan is the place of a comment in a condition, in characters.
+// commentSpan is the range of a comment in a condition, in runes.
 type commentSpan struct{ from, to int }
 
-// commentsIn finds the comments in a condition. IsOpen is true if a quoted text has no end.
-func commentsIn(value []rune) (spans []commentSpan, isOpen bool) {
+// findComments returns the comments in a condition. isOpen reports an unterminated string literal.
+func findComments(value []rune) (spans []commentSpan, isOpen bool) {
 	for i := 0; i < len(value); i++ {
 		switch {
 		case value[i] == '"' || value[i] == '\'':
@@ -101,9 +99,8 @@ func commentsIn(value []rune) (spans []commentSpan, isOpen bool) {
 	return spans, isOpen
 }
 
-// linesOf returns, for each character in the value of a YAML node, the number of its line in the
-// file.
-func (s *sheet) linesOf(n *yaml.Node, value []rune) []int {
+// lineNumbers returns the line in the file of each rune in the value of a YAML node.
+func (s *sheet) lineNumbers(n *yaml.Node, value []rune) []int {
 	c, lines := s.begin(n), make([]int, len(value))
 	for i, want := range value {
 		found := c.find(want)

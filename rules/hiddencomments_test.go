@@ -14,8 +14,7 @@ func newSetWithCondition(when string) string {
 	return strings.Replace(plainSet, `when: payment.amount >= 1000000 && payment.currency == "CNY"`, when, 1)
 }
 
-// hiddenCondition is a condition that YAML joins to one line, so that the comment hides the
-// condition about the hour.
+// YAML folds hiddenCondition into one line, so the comment swallows the test of the hour.
 const hiddenCondition = "when: payment.amount >= 5000000 // 50,000 yuan\n      && payment.hour >= 0 && payment.hour < 6"
 
 func TestNewSetRefusesCommentsThatHideConditions(t *testing.T) {
@@ -54,15 +53,15 @@ func TestCommentsThatHideNothingAreAccepted(t *testing.T) {
 	}
 }
 
-// The active rule set must mean the same on nodes of all versions, so a comment in it that hides a
-// condition is still accepted.
+// The active rule set must behave the same on nodes of all versions, so it is accepted even if a
+// comment hides part of a condition.
 func TestHidingCommentOfAKnownSetIsAccepted(t *testing.T) {
 	stored := []byte(newSetWithCondition(hiddenCondition))
 	if _, err := rules.Compile(stored); err != nil {
 		t.Error(err)
 	}
 	if _, err := rules.CompileNew(stored, stored); err != nil {
-		t.Errorf("the rule is in force already: %v", err)
+		t.Errorf("an already active rule was refused: %v", err)
 	}
 	if _, err := rules.CompileNew([]byte(strings.Replace(string(stored), "< 6", "< 7", 1)), stored); err == nil {
 		t.Error("a changed condition with a hiding comment is accepted")
@@ -79,8 +78,8 @@ func TestHidingCommentOfAKnownSetIsAccepted(t *testing.T) {
 	}
 }
 
-// The error names the sign that has another meaning in YAML, and says how to write the condition
-// instead. The test writes the condition as the error says, and then it must compile.
+// The error must point out the character that is special in YAML and suggest a fix. The test
+// applies the fix and expects the condition to compile.
 func TestSignsWithAnotherMeaningInYAMLAreExplained(t *testing.T) {
 	for condition, want := range map[string]string{
 		`!payee.victim && payee.black`:                                "begins with !",

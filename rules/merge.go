@@ -15,14 +15,14 @@ import (
 type Merged struct {
 	Source   []byte   // the whole text of the new set
 	Added    []string // ids of the rules that are new
-	Replaced []string // ids of the rules that have replaced another one
-	Same     []string // ids of the rules that the set already had
+	Replaced []string // ids of the rules that replaced an existing rule
+	Same     []string // ids of the rules that were already in the set
 }
 
-// Merge adds rules to a set. The set keeps its comments, its order, its name, utc_offset and
-// on_error. The addition is a rule set, a list of rules or one rule. An added rule replaces the
-// rule with the same id. Rules with new ids are added at the end. If the addition has faults, the
-// error is [Problems], with the line numbers of the addition.
+// Merge adds rules to a set, preserving the set's comments, order, name, utc_offset and on_error.
+// The addition is a rule set, a list of rules or a single rule. An added rule replaces the rule
+// with the same id, or else is appended. If the addition is invalid, the error is [Problems], with
+// line numbers in the addition.
 func Merge(set, addition []byte) (*Merged, error) {
 	target, err := Compile(set)
 	if err != nil {
@@ -36,24 +36,24 @@ func Merge(set, addition []byte) (*Merged, error) {
 	mergedRules := slices.Clone(target.Rules())
 	newNodes := map[string]*yaml.Node{} // nodes of the rules to write, by id
 	for i, r := range addedSet.Rules {
-		at := slices.IndexFunc(mergedRules, func(o *Rule) bool { return o.ID == r.ID })
+		index := slices.IndexFunc(mergedRules, func(other *Rule) bool { return other.ID == r.ID })
 		switch {
-		case at < 0:
+		case index < 0:
 			m.Added, mergedRules = append(m.Added, r.ID), append(mergedRules, r)
-		case r.isEqual(mergedRules[at]):
+		case r.isEqual(mergedRules[index]):
 			m.Same = append(m.Same, r.ID)
 			continue
 		default:
-			m.Replaced, mergedRules[at] = append(m.Replaced, r.ID), r
+			m.Replaced, mergedRules[index] = append(m.Replaced, r.ID), r
 		}
 		newNodes[r.ID] = nodes[i]
 	}
 	if len(newNodes) == 0 {
 		return m, nil
 	}
-	// addByLines changes only the lines of the added rules. If the layout of the set does not allow
-	// this, addByNodes encodes the whole set again. A text is used only if it compiles to the
-	// wanted rules.
+	// Prefer addByLines, which leaves the other lines untouched. If the layout does not allow that,
+	// addByNodes re-encodes the whole set. A result is used only if it compiles to the expected
+	// rules.
 	reason := "it cannot be written"
 	for _, write := range []func([]byte, []string, map[string]*yaml.Node) ([]byte, error){addByLines, addByNodes} {
 		source, err := write(set, slices.Concat(m.Replaced, m.Added), newNodes)
@@ -71,20 +71,20 @@ func Merge(set, addition []byte) (*Merged, error) {
 	return nil, fmt.Errorf("the rules cannot be added to this text: %s; change the file by hand and publish all of it", reason)
 }
 
-// isEqual reports whether two rules are equal, apart from their places in the file.
-func (r *Rule) isEqual(o *Rule) bool {
-	a, b := *r, *o
+// isEqual reports whether two rules are equal, ignoring their positions in the file.
+func (r *Rule) isEqual(other *Rule) bool {
+	a, b := *r, *other
 	a.Line, b.Line, a.when, b.when = 0, 0, nil, nil
 	return a == b
 }
 
-// hasRules reports whether s has these rules, and the same name, utc_offset and on_error as o.
-func (s *Set) hasRules(o *Set, rules []*Rule) bool {
-	return s.Name == o.Name && s.UTCOffset == o.UTCOffset && s.OnError == o.OnError && slices.EqualFunc(s.Rules, rules, (*Rule).isEqual)
+// hasRules reports whether s contains exactly these rules and has the same name, utc_offset and
+// on_error as other.
+func (s *Set) hasRules(other *Set, rules []*Rule) bool {
+	return s.Name == other.Name && s.UTCOffset == other.UTCOffset && s.OnError == other.OnError && slices.EqualFunc(s.Rules, rules, (*Rule).isEqual)
 }
 
-// readAddition reads the rules that are to be added to a set. It returns them with their YAML
-// nodes.
+// readAddition parses the rules to add to target, and returns them with their YAML nodes.
 func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	s, root := openSheet(source)
 	s.isNew, s.known = true, target.Rules
@@ -109,26 +109,26 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	return set, list.Content
 }
 
-// reportOffset reports an addition whose utc_offset differs from the set's, if its rules read the
-// hour or the weekday. These rules would then mean other hours.
+// reportOffset records an error if the addition has a different utc_offset than the set and reads
+// the hour or weekday. Merging would shift the hours that its rules refer to.
 func (s *sheet) reportOffset(root, n *yaml.Node, set *Set) {
-	at, offset := root, defaultOffset
+	errorNode, offset := root, defaultOffset
 	if n != nil {
-		at, offset = n, s.offset(n)
+		errorNode, offset = n, s.offset(n)
 	}
 	readsClock := func(r *Rule) bool {
 		return strings.Contains(r.When, "payment.hour") || strings.Contains(r.When, "payment.weekday")
 	}
 	if offset != set.UTCOffset && slices.ContainsFunc(set.Rules, readsClock) {
-		text := func(offset time.Duration) string {
+		formatOffset := func(offset time.Duration) string {
 			return time.Unix(0, 0).In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 		}
-		s.at(at, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", text(offset), text(set.UTCOffset))
+		s.at(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
 	}
 }
 
-// rulesOf finds the list of rules in a YAML document.
-func rulesOf(source []byte) (document, list *yaml.Node, err error) {
+// findRuleList parses a YAML document and returns it with its list of rules.
+func findRuleList(source []byte) (document, list *yaml.Node, err error) {
 	document = &yaml.Node{}
 	if err := yaml.Unmarshal(source, document); err != nil {
 		return nil, nil, err
@@ -142,8 +142,7 @@ func rulesOf(source []byte) (document, list *yaml.Node, err error) {
 	return nil, nil, errors.New("no rules")
 }
 
-// encode writes a YAML node as text.
-func encode(n *yaml.Node) ([]byte, error) {
+func encodeYAML(n *yaml.Node) ([]byte, error) {
 	var out bytes.Buffer
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
@@ -153,38 +152,38 @@ func encode(n *yaml.Node) ([]byte, error) {
 
 // addByNodes adds the rules and encodes the whole document again.
 func addByNodes(source []byte, ids []string, newNodes map[string]*yaml.Node) ([]byte, error) {
-	document, list, err := rulesOf(source)
+	document, list, err := findRuleList(source)
 	if err != nil {
 		return nil, err
 	}
 	list.Style = 0
 	for _, id := range ids {
-		at := slices.IndexFunc(list.Content, func(n *yaml.Node) bool { return valueOf(n, "id") == id })
-		if at < 0 {
+		index := slices.IndexFunc(list.Content, func(n *yaml.Node) bool { return valueOf(n, "id") == id })
+		if index < 0 {
 			list.Content = append(list.Content, newNodes[id])
 		} else {
-			list.Content[at] = newNodes[id]
+			list.Content[index] = newNodes[id]
 		}
 	}
-	return encode(document)
+	return encodeYAML(document)
 }
 
 // addByLines adds the rules and changes only their lines.
 func addByLines(source []byte, ids []string, newNodes map[string]*yaml.Node) ([]byte, error) {
 	for _, id := range ids {
-		_, list, err := rulesOf(source)
+		_, list, err := findRuleList(source)
 		if err != nil {
 			return nil, err
 		}
 		if list.Style&yaml.FlowStyle != 0 {
 			return nil, errors.New("the rules are not on lines of their own")
 		}
-		text, err := encode(&yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{newNodes[id]}})
+		text, err := encodeYAML(&yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{newNodes[id]}})
 		if err != nil {
 			return nil, err
 		}
 		lines := strings.SplitAfter(string(source), "\n")
-		from, to := linesOf(lines, list, id)
+		from, to := ruleLineRange(lines, list, id)
 		var b strings.Builder
 		b.WriteString(strings.Join(lines[:from], ""))
 		if from > 0 && !strings.HasSuffix(lines[from-1], "\n") {
@@ -205,35 +204,33 @@ func addByLines(source []byte, ids []string, newNodes map[string]*yaml.Node) ([]
 	return source, nil
 }
 
-// linesOf returns the range of a rule's lines. For a new rule, it returns an empty range after the
+// ruleLineRange returns the range of a rule's lines. For a new rule, it returns an empty range after the
 // last rule.
-func linesOf(lines []string, list *yaml.Node, id string) (from, to int) {
-	isAfterList := func(i int) bool { // reports whether line i is after the end of the list
+func ruleLineRange(lines []string, list *yaml.Node, id string) (from, to int) {
+	isAfterList := func(i int) bool {
 		text := strings.TrimLeft(lines[i], " ")
 		column := len(lines[i]) - len(text) + 1
-		return !isComment(text) && (column < list.Column || column == list.Column && text[0] != '-')
+		return !isBlankOrComment(text) && (column < list.Column || column == list.Column && text[0] != '-')
 	}
-	at := slices.IndexFunc(list.Content, func(n *yaml.Node) bool { return valueOf(n, "id") == id })
+	index := slices.IndexFunc(list.Content, func(n *yaml.Node) bool { return valueOf(n, "id") == id })
 	to = list.Content[len(list.Content)-1].Line
-	if at >= 0 && at+1 < len(list.Content) {
-		to = list.Content[at+1].Line - 1
+	if index >= 0 && index+1 < len(list.Content) {
+		to = list.Content[index+1].Line - 1
 	} else {
 		for to < len(lines) && !isAfterList(to) {
 			to++
 		}
 	}
-	// Empty lines and comments above the next rule or field belong to that rule or field, so they
-	// are not replaced. If a new rule is added at the end of the file, it comes after the comments
-	// there.
-	isAtFileEnd := to == len(lines) && at < 0
-	for to > list.Line && (strings.TrimSpace(lines[to-1]) == "" || !isAtFileEnd && isComment(strings.TrimSpace(lines[to-1]))) {
+	// Blank lines and comments above the next rule or field belong to it, so keep them. At the end of
+	// the file, a new rule goes after the trailing comments.
+	isAtFileEnd := to == len(lines) && index < 0
+	for to > list.Line && (strings.TrimSpace(lines[to-1]) == "" || !isAtFileEnd && isBlankOrComment(strings.TrimSpace(lines[to-1]))) {
 		to--
 	}
-	if at >= 0 {
-		return list.Content[at].Line - 1, to
+	if index >= 0 {
+		return list.Content[index].Line - 1, to
 	}
 	return to, to
 }
 
-// isComment reports whether a line is empty or a comment.
-func isComment(text string) bool { return strings.TrimSpace(text) == "" || text[0] == '#' }
+func isBlankOrComment(text string) bool { return strings.TrimSpace(text) == "" || text[0] == '#' }

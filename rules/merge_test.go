@@ -66,7 +66,7 @@ func TestMergeReplacesARuleWithTheSameID(t *testing.T) {
 	if want := before + "  - " + observeRule + "\n\n  - id: any-watch\n" + after; string(m.Source) != want {
 		t.Errorf("got\n%s", m.Source)
 	}
-	// One is the last rule of the set, and the other is above a heading.
+	// terminal-moved is the last rule of the set, and any-watch precedes a heading comment.
 	for _, id := range []string{"terminal-moved", "any-watch"} {
 		m := merge(t, industry.Source, strings.Replace(observeRule, "payee-hint", id, 1))
 		if !slices.Equal(m.Replaced, []string{id}) || strings.Count(string(m.Source), "  # -- ") != strings.Count(string(industry.Source), "  # -- ") {
@@ -122,8 +122,7 @@ func TestMergeErrorsHaveLineAndCause(t *testing.T) {
 	}
 }
 
-// The merged text compiles to the rules of both sets. If both have a rule with the same id, the
-// merged text has the added rule.
+// The merged set contains the rules of both inputs. If an id occurs in both, the added rule wins.
 func TestMergedSetHasTheRulesOfBoth(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		drawRules := func(label string) (lines []string) {

@@ -8,24 +8,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// RulesWithMissingFacts has the rules of a program that cannot be evaluated for an earlier payment,
-// because facts are missing. The reason is that a node counts payments, and looks up the products
-// of an acquirer, only if an active rule reads the result. So the facts of an earlier payment can
-// lack a count that a newer rule reads. See [Program.Uncounted].
+// RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. A node counts
+// payments and looks up an acquirer's products only if an active rule needs the result. So the data
+// recorded for a past payment (its facts) can lack values that a newer rule reads. See
+// [Program.Uncounted].
 type RulesWithMissingFacts struct{ rules []ruleWithMissingFacts }
 
-// ruleWithMissingFacts is a rule that reads missing facts. It has the conditions of the rule that
-// read only known facts.
+// ruleWithMissingFacts pairs such a rule with the conditions that can still be evaluated.
 type ruleWithMissingFacts struct {
 	*Rule
 	knownConditions []flagFunc
 }
 
-// FindRulesWithMissingFacts returns the rules of p that read facts which the node did not count or
-// look up for an earlier program. Earlier says which facts that program has read. Rules that never
-// stop a payment are left out.
+// FindRulesWithMissingFacts returns the rules of p that read facts which were not collected for an
+// earlier program. earlier describes the facts that were collected. Rules that never stop a payment
+// are omitted.
 func (p *Program) FindRulesWithMissingFacts(earlier *Wants) *RulesWithMissingFacts {
-	b := &RulesWithMissingFacts{}
+	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {
 		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncounted(earlier) {
 			continue
@@ -36,13 +35,12 @@ func (p *Program) FindRulesWithMissingFacts(earlier *Wants) *RulesWithMissingFac
 				rule.knownConditions = append(rule.knownConditions, test)
 			}
 		}
-		b.rules = append(b.rules, rule)
+		result.rules = append(result.rules, rule)
 	}
-	return b
+	return result
 }
 
-// readsCounted reports whether an expression reads facts that are known only if the node has
-// counted or looked them up.
+// readsCounted reports whether an expression reads facts that the node collects only on demand.
 func (c *closer) readsCounted(e ast.Expr) (reads bool) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && (f.moves || f.products) {
@@ -52,11 +50,11 @@ func (c *closer) readsCounted(e ast.Expr) (reads bool) {
 	return reads
 }
 
-// MayHaveStopped reports whether one of the rules could have stopped the payment with the facts f.
-// A rule could not if one of its conditions about known facts is false.
-func (b *RulesWithMissingFacts) MayHaveStopped(f *Facts) bool {
+// MayHaveStopped reports whether any of the rules might have stopped the payment with the facts f.
+// A rule is ruled out if one of its conditions on known facts is false.
+func (result *RulesWithMissingFacts) MayHaveStopped(f *Facts) bool {
 	phase := phaseOf(f.Payment.Phase)
-	return slices.ContainsFunc(b.rules, func(r ruleWithMissingFacts) bool {
+	return slices.ContainsFunc(result.rules, func(r ruleWithMissingFacts) bool {
 		return r.In(phase) && !slices.ContainsFunc(r.knownConditions, func(isTrue flagFunc) bool { return !isTrue(f) })
 	})
 }

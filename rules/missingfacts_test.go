@@ -7,11 +7,10 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A newer rule reads a count (of payments within a time) that was not kept when an earlier payment
-// was checked. Such a rule could have stopped that payment, unless one of its other conditions is
-// false.
+// A newer rule reads a payment counter that did not exist when a past payment was checked. The rule
+// might have stopped that payment, unless one of its other conditions is false.
 func TestRuleWithMissingFactsMayHaveStoppedAPayment(t *testing.T) {
-	counted, err := rules.Compile(newRuleSet("payee.count_1h > 5"))
+	earlierProgram, err := rules.Compile(newRuleSet("payee.count_1h > 5"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +31,8 @@ func TestRuleWithMissingFactsMayHaveStoppedAPayment(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", expression, err)
 		}
-		if got := p.FindRulesWithMissingFacts(counted.Wants()).MayHaveStopped(f); got != want {
-			t.Errorf("%s: %v, want %v", expression, got, want)
+		if got := p.FindRulesWithMissingFacts(earlierProgram.Wants()).MayHaveStopped(f); got != want {
+			t.Errorf("%s: got %v, want %v", expression, got, want)
 		}
 	}
 }

@@ -6,16 +6,14 @@ import (
 	"strings"
 )
 
-// Office programs, chats and Chinese keyboards change the text of a rule set in typical ways. The
-// parsers of YAML (the format of a rule set) and CEL (the language of its conditions) report such a
-// change as a strange error. The functions in this file find the cause, and return a message that
-// says how to correct the text.
+// Office programs, chat apps and Chinese input methods damage a rule set in typical ways. The
+// parsers for YAML (the file) and CEL (its conditions) report the damage with obscure errors. This
+// file finds the cause and suggests a fix.
 
 // curlyQuotes are the quotes that office programs and Chinese keyboards insert in place of ".
 const curlyQuotes = "“”"
 
-// misspellings has patterns of lines that such programs have changed, each with a message about the
-// cause and the remedy.
+// misspellings pairs patterns of damaged lines with error messages.
 var misspellings = []struct {
 	line    *regexp.Regexp
 	message string
@@ -27,8 +25,8 @@ var misspellings = []struct {
 	{regexp.MustCompile(`^\s*(?:- )?[a-z_]+:?\x{a0}`), "the field is followed by a non-breaking space, as in web pages; type an ordinary space"},
 }
 
-// findMisspelling returns the first line with a well-known mistake that makes a file invalid YAML, and a
-// message about it. The line is 0 if there is none.
+// findMisspelling returns the first line that matches one of misspellings, and its message. The
+// line is 0 if none matches.
 func findMisspelling(lines [][]rune) (line int, message string) {
 	for i, text := range lines {
 		for _, m := range misspellings {
@@ -40,12 +38,12 @@ func findMisspelling(lines [][]rune) (line int, message string) {
 	return 0, ""
 }
 
-// unknownSign matches cel-go's message about a character that it does not know.
-var unknownSign = regexp.MustCompile(`^Syntax error: token recognition error at: '(.*)'$`)
+// unknownCharacter matches cel-go's error for an unrecognised character.
+var unknownCharacter = regexp.MustCompile(`^Syntax error: token recognition error at: '(.*)'$`)
 
-// wrongSigns are the signs that people write in place of an operator or a quote of CEL. If one
-// begins with another, the longer one comes first.
-var wrongSigns = []struct{ wrong, right string }{
+// wrongSymbols lists common mistakes for CEL's operators and quotes. A symbol must come before any
+// symbol that is its prefix.
+var wrongSymbols = []struct{ wrong, right string }{
 	{"=>", ">="}, {"=<", "<="}, {"=", "=="}, {"≥", ">="}, {"≤", "<="}, {"≠", "!="}, {"“", `"`}, {"”", `"`}, {"‘", `"`}, {"’", `"`},
 	{"（", "("}, {"）", ")"}, {"，", ","}, {"＞", ">"}, {"＜", "<"}, {"＝", "=="}, {"！", "!"}, {"&", "&&"}, {"|", "||"}, {"#", "//"}, {"且", "&&"}, {"或", "||"},
 }
@@ -53,24 +51,24 @@ var wrongSigns = []struct{ wrong, right string }{
 // operatorWords are the words that people write in place of an operator, in lower case.
 var operatorWords = map[string]string{"and": "&&", "or": "||", "is": "==", "equals": "=="}
 
-// unexpectedWord matches cel-go's message about a word in a wrong place.
+// unexpectedWord matches cel-go's error for a misplaced word.
 var unexpectedWord = regexp.MustCompile(`^Syntax error: (?:mismatched|extraneous) input '([A-Za-z]+)' expecting`)
 
-// suggestOperator returns a message with the right operator if cel-go's message is about a sign or a
-// word that CEL does not have. Otherwise it returns an empty string.
+// suggestOperator rewrites a cel-go error about an unknown symbol or word so that it suggests the
+// right operator. It returns "" for other errors.
 func suggestOperator(message string) string {
-	if found := unexpectedWord.FindStringSubmatch(message); found != nil && operatorWords[strings.ToLower(found[1])] != "" {
-		return fmt.Sprintf("%s has no meaning here; write %s", found[1], operatorWords[strings.ToLower(found[1])])
+	if match := unexpectedWord.FindStringSubmatch(message); match != nil && operatorWords[strings.ToLower(match[1])] != "" {
+		return fmt.Sprintf("%s has no meaning here; write %s", match[1], operatorWords[strings.ToLower(match[1])])
 	}
-	found := unknownSign.FindStringSubmatch(message)
-	if found == nil {
+	match := unknownCharacter.FindStringSubmatch(message)
+	if match == nil {
 		return ""
 	}
-	sign := strings.TrimSpace(found[1])
-	for _, s := range wrongSigns {
-		if strings.HasPrefix(sign, s.wrong) {
+	symbol := strings.TrimSpace(match[1])
+	for _, s := range wrongSymbols {
+		if strings.HasPrefix(symbol, s.wrong) {
 			return fmt.Sprintf("%s has no meaning here; write %s", s.wrong, s.right)
 		}
 	}
-	return fmt.Sprintf("%q has no meaning here", sign)
+	return fmt.Sprintf("%q has no meaning here", symbol)
 }

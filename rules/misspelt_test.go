@@ -19,8 +19,8 @@ rules:
     reason: {en: "10,000 yuan or more.", zh: 一万元及以上。}
 `
 
-// Other programs and keyboards change a rule set in ways that a person hardly notices. Each error
-// names the cause and the remedy.
+// Office programs and input methods damage a rule set in ways that are hard to see. Each error must
+// state the cause and the fix.
 func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 	if _, err := rules.Compile([]byte(plainSet)); err != nil {
 		t.Fatal(err)
@@ -52,8 +52,7 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 	}
 }
 
-// savedBySpreadsheet returns the text as a spreadsheet saves it, with each line in a row of its
-// own.
+// savedBySpreadsheet returns the text as a spreadsheet would save it, with one line per row.
 func savedBySpreadsheet(t *testing.T, text string) string {
 	var out strings.Builder
 	sheet := csv.NewWriter(&out)

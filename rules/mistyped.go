@@ -11,9 +11,9 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// explainTypeError returns a message about a fact (a value that a condition can read, such as
-// payment.amount) that is compared with a value of another type. The message of cel-go names only
-// the types. The result is empty for any other error.
+// explainTypeError returns a helpful message if the expression with the given id compares a fact,
+// such as payment.amount, with a value of the wrong type. cel-go's own message mentions only the
+// types. For any other error, it returns "".
 func (c *compiler) explainTypeError(parsed *cel.Ast, id int64) (text string) {
 	ast.PreOrderVisit(parsed.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if e.ID() != id || e.Kind() != ast.CallKind {
@@ -29,8 +29,8 @@ func (c *compiler) explainTypeError(parsed *cel.Ast, id int64) (text string) {
 	return text
 }
 
-// suggestValue says how to write a value that has the wrong type for a fact. It returns an empty
-// string if it has no suggestion.
+// suggestValue returns advice on how to write value so that it matches the fact's type, or "" if
+// there is no advice.
 func (c *compiler) suggestValue(factExpr, value ast.Expr) string {
 	name, _, _ := dotted(factExpr)
 	f := c.table.byName[name]

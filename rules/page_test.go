@@ -60,7 +60,7 @@ var documentedCalls = []struct {
 	{"`payee.codes.exists(c, c > 40)`, `.all(…)`, `.exists_one(…)`, `.filter(…)`, `.map(…)`", "a loop over a list; loops do not nest", []string{operators.Exists, operators.All, operators.ExistsOne, operators.Filter, operators.Map}},
 }
 
-// meanings explains the values of text facts. Obvious values have no entry.
+// meanings explains the values of string facts. Obvious values have no entry.
 var meanings = map[string]string{
 	"qr_static": "静态码, a printed code of the payee", "qr_dynamic": "动态码, a code made for one payment", "app": "in an app (App 支付)",
 	"web": "on a web page (网页支付)", "mini_program": "in a mini-program (小程序)", "pos": "a card at a terminal (刷卡)", "ecny": "digital yuan (数字人民币)",
@@ -272,15 +272,15 @@ func TestConditionsOfTheRulesPageCompile(t *testing.T) {
 }
 
 func TestRulesPageHasAllOperators(t *testing.T) {
-	var named []string
+	var documented []string
 	for _, c := range documentedCalls {
-		named = append(named, c.names...)
+		documented = append(documented, c.names...)
 	}
 	allowed := slices.Concat(functions, macros)
-	slices.Sort(named)
+	slices.Sort(documented)
 	slices.Sort(allowed)
-	if !slices.Equal(named, allowed) {
-		t.Errorf("the page names %v; a condition may use %v", named, allowed)
+	if !slices.Equal(documented, allowed) {
+		t.Errorf("documented operators: got %v, want %v", documented, allowed)
 	}
 }
 
@@ -293,8 +293,8 @@ func TestEachFactIsInOneGroup(t *testing.T) {
 		}
 		inGroups += windows * max(1, len(g.Subjects))
 	}
-	if all := len(FactDocs()); inGroups != all {
-		t.Errorf("the groups have %d facts, and there are %d", inGroups, all)
+	if factCount := len(FactDocs()); inGroups != factCount {
+		t.Errorf("got %d facts in groups, want %d", inGroups, factCount)
 	}
 }
 
@@ -302,10 +302,10 @@ func TestRulesKnowTheCodeOfEachRiskType(t *testing.T) {
 	types := risk.RiskTypes()
 	for _, riskType := range types {
 		if !isRiskCode(int64(riskType.Code)) {
-			t.Errorf("code %d has a name, and rules lint warns of it", riskType.Code)
+			t.Errorf("code %d is a valid risk type, but rules lint warns about it", riskType.Code)
 		}
 	}
 	if len(types) != len(riskCodes()) {
-		t.Errorf("%d codes have names, and rules lint knows %d", len(types), len(riskCodes()))
+		t.Errorf("package risk has %d risk types, but rules lint has %d", len(types), len(riskCodes()))
 	}
 }

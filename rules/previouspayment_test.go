@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A [rules.Decision] remembers data of the previous payment. This must not change the next
-// decision, whatever its phase, words and rules.
+// A [rules.Decision] caches data from the previous payment. Reusing the Decision must not affect
+// the next result, even if the phase, the payment fields or the rules differ.
 func TestDecisionDoesNotDependOnThePreviousPayment(t *testing.T) {
 	smallProgram, err := rules.Compile(newRuleSet(`payment.scene == "inbound" && payment.amount > 5`))
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// condition is the parsed condition of one rule, with the texts of its parts.
+// condition is the parsed condition of one rule.
 type condition struct {
 	closer
 	root    ast.Expr
 	checked *cel.Ast
-	texts   map[int64]string // results of partText, by the id of the part
+	texts   map[int64]string // cache of partText, by expression id
 }
 
 func newCondition(checked *cel.Ast, t *table) *condition {
@@ -24,8 +24,8 @@ func newCondition(checked *cel.Ast, t *table) *condition {
 	return &condition{closer: closer{ast: native, table: t}, root: native.Expr(), checked: checked, texts: map[int64]string{}}
 }
 
-// partText returns a part of the expression as text. The same part has the same text in every rule.
-// The text is empty if the part cannot be written.
+// partText returns the source text of a subexpression, or "" if it cannot be printed. Equal
+// subexpressions have the same text in every rule.
 func (c *condition) partText(e ast.Expr) string {
 	text, known := c.texts[e.ID()]
 	if !known {
@@ -35,27 +35,25 @@ func (c *condition) partText(e ast.Expr) string {
 	return text
 }
 
-// goal is a condition, or a part of it, and the value that it should have.
+// goal is a boolean subexpression together with the value that it must have.
 type goal struct {
 	*condition
 	e    ast.Expr
 	want bool
 }
 
-// maxSteps is the maximum length of a proof. If a longer proof would be needed, nothing is proven.
+// maxSteps limits the work for one proof. Beyond it, the prover gives up.
 const maxSteps = 5_000
 
-// isPossible reports whether there may be a payment that meets all goals. It returns false only if
-// it has proven that there is none.
+// isPossible reports whether some payment might meet all goals. It returns false only if it has
+// proved that none can.
 func isPossible(goals ...goal) bool {
 	p := prover{steps: maxSteps}
 	return p.isPossible(goals, newPossibleValues())
 }
 
-// prover looks for values of the facts (the values that conditions can read) that meet all goals.
-// If the goals have alternatives, it tries one after another. If it does not understand an
-// expression, it assumes that the expression can be true or false, but has the same value in all
-// rules.
+// prover searches by backtracking for payment data that meets all goals. It treats an expression
+// that it does not understand as an unknown boolean, with the same value in all rules.
 type prover struct{ steps int }
 
 func (p *prover) isPossible(goals []goal, values *possibleValues) bool {
@@ -66,12 +64,12 @@ func (p *prover) isPossible(goals []goal, values *possibleValues) bool {
 		}
 		g := remaining[len(remaining)-1]
 		remaining = remaining[:len(remaining)-1]
-		parts, sides := g.split()
+		required, alternatives := g.split()
 		switch {
-		case sides != nil:
+		case alternatives != nil:
 			choices = append(choices, g)
-		case parts != nil:
-			remaining = append(remaining, parts...)
+		case required != nil:
+			remaining = append(remaining, required...)
 		case !values.restrict(g):
 			return false
 		}
@@ -79,18 +77,18 @@ func (p *prover) isPossible(goals []goal, values *possibleValues) bool {
 	if len(choices) == 0 {
 		return values.isConsistent()
 	}
-	_, sides := choices[0].split()
-	for _, side := range sides {
-		if p.isPossible(append(side, choices[1:]...), values.clone()) {
+	_, alternatives := choices[0].split()
+	for _, alternative := range alternatives {
+		if p.isPossible(append(alternative, choices[1:]...), values.clone()) {
 			return true
 		}
 	}
 	return false
 }
 
-// split splits a goal into parts. Either all of parts must be met, or one of sides, each of which
-// is a list of goals. It returns neither if the goal cannot be split.
-func (g goal) split() (parts []goal, sides [][]goal) {
+// split breaks a goal down. It returns either goals that are all required, or alternative lists of
+// goals of which one list must be met. Both results are nil if the goal cannot be split.
+func (g goal) split() (required []goal, alternatives [][]goal) {
 	if g.e.Kind() != ast.CallKind {
 		return nil, nil
 	}
@@ -116,8 +114,8 @@ func (g goal) split() (parts []goal, sides [][]goal) {
 	return nil, nil
 }
 
-// possibleValues has the values that each expression can still have, after the goals so far. The
-// keys are the texts of the expressions.
+// possibleValues holds the values that each expression can still have, given the goals processed so
+// far. The maps are keyed by expression text.
 type possibleValues struct {
 	flags map[string]bool
 	nums  map[string][]span
@@ -132,8 +130,8 @@ func (v *possibleValues) clone() *possibleValues {
 	return &possibleValues{flags: maps.Clone(v.flags), nums: maps.Clone(v.nums), texts: maps.Clone(v.texts)}
 }
 
-// restrict removes the values that do not meet a goal without parts. It returns false if no value is
-// left.
+// restrict removes the values that violate g, which must be a goal that cannot be split. It returns
+// false if no value is left.
 func (v *possibleValues) restrict(g goal) bool {
 	if v, ok := literalFlag(g.e); ok {
 		return v == g.want
@@ -165,9 +163,9 @@ func (v *possibleValues) restrict(g goal) bool {
 	return name == "" || !known || previous == want
 }
 
-// canonicalName returns a name for a goal that cannot be split, and the wanted value. The goals a <
-// b and a >= b have the same name and opposite values, so that restrict notices that they exclude
-// each other.
+// canonicalName returns a key for a goal that cannot be split, and the value required for that key.
+// The goals "a < b" and "a >= b" get the same key with opposite values, so that restrict detects
+// the contradiction.
 func (g goal) canonicalName() (name string, want bool) {
 	if g.e.Kind() != ast.CallKind || len(g.e.AsCall().Args()) != 2 || g.e.AsCall().IsMemberFunction() {
 		return g.partText(g.e), g.want
@@ -193,8 +191,8 @@ func (g goal) canonicalName() (name string, want bool) {
 	return g.partText(g.e), g.want
 }
 
-// isConsistent reports whether [Facts] can have these values. For example, if payee.black is true,
-// payee.listed and payee.present are also true, and so are any.black, any.listed and any.present.
+// isConsistent reports whether the values respect the dependencies among [Facts]. For example,
+// payee.black implies payee.listed, payee.present, any.black, any.listed and any.present.
 func (v *possibleValues) isConsistent() bool {
 	isFalse := func(name string) bool { isTrue, known := v.flags[name]; return known && !isTrue }
 	canBeListed := func(subject string) bool {

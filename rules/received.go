@@ -7,18 +7,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PublishedRules returns the rule sets of the network, including those that were active earlier or
-// never. The store implements it.
+// PublishedRules provides all rule sets of the network, active or not. The store implements it.
 type PublishedRules interface {
 	RulesHead() (risk.RulesHead, error)
 	RuleSets() ([]*risk.RuleSet, error)
 	RuleSource(version uint32) ([]byte, *risk.RuleSet, error)
 }
 
-// CompileReceived compiles a rule set that somebody has sent to a node. If the network already has
-// this text, it uses [Compile], and otherwise the stricter [CompileNew]. Rules of the active set
-// are accepted even if CompileNew would refuse them. Otherwise, no rule could be added to such a
-// set.
+// CompileReceived compiles a rule set that was sent to a node. It uses [Compile] if the same text
+// has already been published, and the stricter [CompileNew] otherwise. Rules copied from the active
+// set are exempt from the stricter validation, so that the active set can always be extended.
 func CompileReceived(sets PublishedRules, source []byte) (*Program, error) {
 	published, err := sets.RuleSets()
 	if err != nil {

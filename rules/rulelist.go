@@ -2,7 +2,7 @@ package rules
 
 import "go.yaml.in/yaml/v3"
 
-// Alone reports whether a text has only rules, either one or a list, and is not a whole rule set.
+// Alone reports whether source is a single rule or a list of rules rather than a complete rule set.
 // [Merge] can add such rules to a set.
 func Alone(source []byte) bool {
 	var file yaml.Node

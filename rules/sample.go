@@ -10,19 +10,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// largeShare is a percentage of ordinary payments. If a rule stops this share or more, its author
-// is warned.
+// largeShare is the percentage of ordinary payments that a rule must stop to cause a warning.
 const largeShare = 20
 
 const (
 	// samplePayments is the number of payments on which each rule of a small set is tried.
 	samplePayments = 2_000
-	// sampleRuns limits the number of tries for all rules of a large set together. But each rule is
+	// sampleRuns limits the total number of rule evaluations for a large set. Each rule is still
 	// tried on at least minPayments.
 	sampleRuns  = 1_000_000
 	minPayments = 400
-	// Only one of slowCaseRatio payments is used for the tests that take long: rules that run in
-	// cel-go, and payments without one of the fields.
+	// The slow tests use only one in slowCaseRatio payments. They are the rules that need the cel-go
+	// interpreter, and the payments with a blank field.
 	slowCaseRatio = 8
 )
 
@@ -34,8 +33,8 @@ func (t *tally) percent(n int) int { return 100 * n / max(1, t.tried) }
 // blankFieldCount is the number of payment fields that callers may leave out.
 const blankFieldCount = 8
 
-// blankFields has a row for each payment field that callers may leave out: the facts that depend on
-// the field, a function that clears it, and a condition that excludes payments without it.
+// blankFields describes each optional payment field: the facts derived from it, a function that
+// clears it, and a condition that is true only if it is set.
 var blankFields = [blankFieldCount]struct {
 	facts     []string
 	clear     func(*risk.Payment)
@@ -51,13 +50,12 @@ var blankFields = [blankFieldCount]struct {
 	{[]string{"payment.hour", "payment.weekday"}, func(p *risk.Payment) { p.Time = 0 }, "payment.hour >= 0"},
 }
 
-// trySample tries all rules on ordinary payments whose subjects are not listed. The payments are the
-// same in each run.
+// trySample evaluates all rules on a fixed sample of ordinary payments with no listed subjects.
 func (v *review) trySample() {
-	maker := newPaymentMaker(v.program.set.UTCOffset)
+	generator := newPaymentGenerator(v.program.set.UTCOffset)
 	n := min(samplePayments, max(minPayments, sampleRuns/max(1, len(v.rules))))
 	for i := range n {
-		f := maker.next()
+		f := generator.next()
 		for _, r := range v.rules {
 			if r.test != nil || i%slowCaseRatio == 0 {
 				r.count(&r.ordinary, v.program.table, f)
@@ -66,12 +64,12 @@ func (v *review) trySample() {
 		if i%slowCaseRatio != 0 {
 			continue
 		}
-		for b := range blankFields {
+		for fieldIndex := range blankFields {
 			complete := f.Payment
-			blankFields[b].clear(&f.Payment)
+			blankFields[fieldIndex].clear(&f.Payment)
 			for _, r := range v.rules {
-				if r.readsAny(blankFields[b].facts) {
-					r.count(&r.blank[b], v.program.table, f)
+				if r.readsAny(blankFields[fieldIndex].facts) {
+					r.count(&r.blank[fieldIndex], v.program.table, f)
 				}
 			}
 			f.Payment = complete
@@ -84,7 +82,7 @@ func (r *reviewedRule) readsAny(names []string) bool {
 }
 
 // count tries the rule on one payment, and counts the result in t.
-func (r *reviewedRule) count(t *tally, of *table, f *Facts) {
+func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
 	t.tried++
 	if r.test != nil {
 		if r.test(f) {
@@ -95,7 +93,7 @@ func (r *reviewedRule) count(t *tally, of *table, f *Facts) {
 	if r.metered == nil {
 		return
 	}
-	value, _, err := r.metered.Eval(activation{of, f})
+	value, _, err := r.metered.Eval(activation{factTable, f})
 	switch {
 	case err != nil:
 		t.failed++
@@ -104,15 +102,14 @@ func (r *reviewedRule) count(t *tally, of *table, f *Facts) {
 	}
 }
 
-// effects describes what happens to a payment with each advice, for warnings.
+// effects contains the verb that warnings use for each advice.
 var effects = [...]string{
 	risk.Observe: "observe", risk.StepUp: "ask for step_up in", risk.Limit: "limit", risk.DelaySettlement: "delay the settlement of",
 	risk.HoldFunds: "hold the funds of", risk.Deny: "deny",
 }
 
-// reportShare reports a rule that would stop a large share of ordinary payments, or that fails for
-// a large share of them. It also reports a rule that stops many more payments if the caller leaves
-// a field out.
+// reportShare warns if a rule stops, or fails on, a large share of ordinary payments. It also warns
+// if the rule stops far more payments when an optional field is blank.
 func (v *review) reportShare(r *reviewedRule) {
 	limit := largeShare
 	if r.Advice == risk.Observe {
@@ -128,29 +125,29 @@ func (v *review) reportShare(r *reviewedRule) {
 		v.warn(r, "cannot be computed for %d%% of ordinary payments with nobody listed, and on_error then advises %s; %s", share, v.program.OnError(phase), r.suggest())
 		return
 	}
-	for b := range r.blank {
-		t := &r.blank[b]
+	for fieldIndex := range r.blank {
+		t := &r.blank[fieldIndex]
 		if share := t.percent(t.fired); share >= limit && share >= 2*r.ordinary.percent(r.ordinary.fired) {
-			name := blankFields[b].facts[0]
+			name := blankFields[fieldIndex].facts[0]
 			if !r.readsAny([]string{name}) {
-				name = blankFields[b].facts[1]
+				name = blankFields[fieldIndex].facts[1]
 			}
 			v.warn(r, "would %s %d%% of the payments whose caller leaves %s out; add the condition %s", effects[r.Advice], share, name,
-				strings.Replace(blankFields[b].condition, blankFields[b].facts[0], name, 1))
+				strings.Replace(blankFields[fieldIndex].condition, blankFields[fieldIndex].facts[0], name, 1))
 			return
 		}
 	}
 }
 
-// suggest says how to correct the rule. If the rule reads a fact about listings, the text names the
-// value of this fact for subjects that are not listed.
+// suggest returns advice on correcting the rule. If the rule reads a fact about listings, the
+// advice mentions the value of that fact for unlisted subjects.
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {
-		subject, what, _ := strings.Cut(f.name, ".")
-		if f.about == 0 || f.presence || what == "listed" {
+		subject, attribute, _ := strings.Cut(f.name, ".")
+		if f.about == 0 || f.presence || attribute == "listed" {
 			continue
 		}
-		emptyValue := "0" // the value of the fact if nothing is listed
+		emptyValue := "0"
 		switch {
 		case f.flag != nil:
 			emptyValue = "false"
@@ -162,16 +159,16 @@ func (r *reviewedRule) suggest() string {
 	return "add a condition that is rarely true, such as payee.listed"
 }
 
-// paymentMaker generates ordinary payments of invented people. The frequencies are rough, because they
-// only have to separate rare payments from common ones.
-type paymentMaker struct {
+// paymentGenerator generates ordinary payments. The frequencies are rough, because they only have
+// to separate rare payments from common ones.
+type paymentGenerator struct {
 	random *rand.Rand
 	zone   *time.Location // time zone of payment.hour
 	facts  Facts
 }
 
-func newPaymentMaker(offset time.Duration) *paymentMaker {
-	return &paymentMaker{random: rand.New(rand.NewPCG(4217, 3166)), zone: time.FixedZone("", int(offset.Seconds()))}
+func newPaymentGenerator(offset time.Duration) *paymentGenerator {
+	return &paymentGenerator{random: rand.New(rand.NewPCG(4217, 3166)), zone: time.FixedZone("", int(offset.Seconds()))}
 }
 
 // weighted is a word and its frequency in percent.
@@ -191,17 +188,17 @@ var (
 	usualHours = [24]int{1, 1, 0, 0, 0, 1, 2, 4, 6, 6, 6, 8, 8, 6, 5, 5, 5, 6, 8, 7, 6, 5, 3, 1}
 )
 
-func (p *paymentMaker) pick(from []weighted) string {
+func (p *paymentGenerator) pick(choices []weighted) string {
 	roll := p.random.IntN(100)
-	for _, w := range from {
+	for _, w := range choices {
 		if roll -= w.weight; roll < 0 {
 			return w.word
 		}
 	}
-	return from[0].word
+	return choices[0].word
 }
 
-func (p *paymentMaker) hour() int {
+func (p *paymentGenerator) hour() int {
 	roll := p.random.IntN(100)
 	for hour, weight := range usualHours {
 		if roll -= weight; roll < 0 {
@@ -211,11 +208,11 @@ func (p *paymentMaker) hour() int {
 	return 12
 }
 
-// medianFen is the median of the amounts, 60 yuan. A few amounts are 0, as in a test of an account,
-// and a few are very large.
+// medianFen is the median amount, 60 yuan. A few amounts are 0, as in account verifications, and a
+// few are very large.
 const medianFen = 6_000
 
-func (p *paymentMaker) amount() int64 {
+func (p *paymentGenerator) amount() int64 {
 	switch p.random.IntN(200) {
 	case 0:
 		return 0
@@ -225,8 +222,8 @@ func (p *paymentMaker) amount() int64 {
 	return 1 + int64(medianFen*math.Exp(1.6*p.random.NormFloat64()))
 }
 
-// next returns the next payment, and overwrites the previous one.
-func (p *paymentMaker) next() *Facts {
+// next returns the next payment, overwriting the previous result.
+func (p *paymentGenerator) next() *Facts {
 	f := &p.facts
 	f.Reset()
 	day := time.Date(2026, 3, 2+p.random.IntN(28), p.hour(), p.random.IntN(60), 0, 0, p.zone)
@@ -247,21 +244,21 @@ func (p *paymentMaker) next() *Facts {
 	return f
 }
 
-// addSubject adds a subject to the given percentage of payments. Most of these subjects have
-// earlier payments of similar amounts.
-func (p *paymentMaker) addSubject(a *About, percent int) {
+// addSubject marks a subject as present with the given probability, and usually gives it a payment
+// history.
+func (p *paymentGenerator) addSubject(a *About, percent int) {
 	if p.random.IntN(100) >= percent {
 		return
 	}
 	p.facts.Any.Present, a.Present = true, true
 	if p.random.IntN(4) == 0 {
-		return // this node has not seen its payments before
+		return // no history
 	}
-	m, month := &a.Moves, 1+p.random.Int64N(40)
-	for w, part := range [Windows]int64{43_200, 4_320, 720, 30, 4, 1} { // how often each window fits into 30 days
-		m.Count[w] = (month + p.random.Int64N(part)) / part
+	m, monthlyCount := &a.Moves, 1+p.random.Int64N(40)
+	for w, windowsPerMonth := range [Windows]int64{43_200, 4_320, 720, 30, 4, 1} {
+		m.Count[w] = (monthlyCount + p.random.Int64N(windowsPerMonth)) / windowsPerMonth
 		m.Amount[w], m.Parties[w] = m.Count[w]*medianFen, (m.Count[w]+1)/2
 	}
-	m.Payments, m.Mean, m.Spread = month, medianFen, medianFen
+	m.Payments, m.Mean, m.Spread = monthlyCount, medianFen, medianFen
 	m.Excess = max(0, int64(100*p.random.NormFloat64()))
 }

@@ -205,7 +205,7 @@ func (s *sheet) readRule(n *yaml.Node) *Rule {
 // condition reads the text of a condition, or reports how YAML has changed it.
 func (s *sheet) condition(n *yaml.Node) string {
 	if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" {
-		if why := s.findYAMLSign(n); why != "" {
+		if why := s.explainAlteredCondition(n); why != "" {
 			s.at(n, "%s", why)
 			return ""
 		}

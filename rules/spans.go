@@ -11,7 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// span has the whole numbers from low to high. The spans of a list are sorted and do not overlap.
+// span is the range of integers from low to high, inclusive. Lists of spans are sorted and do not
+// overlap.
 type span struct{ low, high int64 }
 
 var allNumbers = []span{{math.MinInt64, math.MaxInt64}}
@@ -47,7 +48,8 @@ func containsNumber(list []span, n int64) bool {
 	return slices.ContainsFunc(list, func(s span) bool { return s.low <= n && n <= s.high })
 }
 
-// possibleNumbers returns the numbers that a fact can be. It returns all numbers if f is nil.
+// possibleNumbers returns the value range of a numeric fact, such as payment.hour. It returns all
+// numbers if f is nil.
 func possibleNumbers(f *fact) []span {
 	if f == nil {
 		return allNumbers
@@ -68,17 +70,15 @@ func possibleNumbers(f *fact) []span {
 	return []span{{0, math.MaxInt64}}
 }
 
-// mirroredOperators has the operator with which a comparison means the same after its sides are
-// exchanged.
+// mirroredOperators maps a comparison operator to its equivalent with the operands swapped.
 var mirroredOperators = map[string]string{
 	operators.Equals: operators.Equals, operators.NotEquals: operators.NotEquals,
 	operators.Less: operators.Greater, operators.Greater: operators.Less,
 	operators.LessEquals: operators.GreaterEquals, operators.GreaterEquals: operators.LessEquals,
 }
 
-// numberComparison reads an expression that compares a number with constants. It returns the part
-// that is the number, and the values for which the comparison is true. It returns nil for any other
-// expression.
+// numberComparison analyses a comparison of a number with constants. It returns the non-constant
+// operand and the values for which the comparison is true. For any other expression it returns nil.
 func (c *condition) numberComparison(e ast.Expr) (operand ast.Expr, spans []span) {
 	if e.Kind() != ast.CallKind || len(e.AsCall().Args()) != 2 {
 		return nil, nil
@@ -121,8 +121,7 @@ func (c *condition) numberComparison(e ast.Expr) (operand ast.Expr, spans []span
 	}
 }
 
-// textSet is a set of texts. It has the words or, if isComplement is true, all texts except the
-// words.
+// textSet is a set of strings: either words or, if isComplement is true, all strings except words.
 type textSet struct {
 	words        []string
 	isComplement bool
@@ -145,9 +144,7 @@ func (a textSet) intersect(b textSet) textSet {
 	return textSet{words: words}
 }
 
-// textComparison reads an expression that compares a text with constant words. It returns the part
-// that is the text, and the texts for which the comparison is true. It returns nil for any other
-// expression.
+// textComparison is like numberComparison, but for strings.
 func (c *condition) textComparison(e ast.Expr) (operand ast.Expr, texts textSet) {
 	if e.Kind() != ast.CallKind || len(e.AsCall().Args()) != 2 {
 		return nil, texts

@@ -6,9 +6,9 @@ import (
 	"cel.dev/cel-go/cel"
 )
 
-// Without returns a program that decides as if the text of the set did not have these rules. So a
-// word that only these rules know becomes unknown. Ids that the set does not have are ignored.
-// Version and hash stay the same.
+// Without returns a program that behaves as if the rules with these ids were not in the set. A
+// field value that only those rules mention therefore becomes [Unknown]. Ids that are not in the
+// set are ignored. The version and hash stay the same.
 func (p *Program) Without(ids ...string) *Program {
 	return p.removeRules(func(r *Rule) bool { return slices.Contains(ids, r.ID) })
 }
@@ -23,7 +23,7 @@ func (p *Program) WithOnly(ids ...string) *Program {
 func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 	set := *p.set
 	set.Rules = slices.DeleteFunc(slices.Clone(set.Rules), isRemoved)
-	next := &Program{Version: p.Version, set: &set, hash: p.hash, table: p.table}
+	subset := &Program{Version: p.Version, set: &set, hash: p.hash, table: p.table}
 	var indexes []int
 	for i, r := range p.rules {
 		if isRemoved(r.Rule) {
@@ -32,19 +32,19 @@ func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 		indexes = append(indexes, i)
 		clone := *r
 		clone.guard, clone.key.chosen = slices.Clone(r.whole), nil
-		next.rules = append(next.rules, &clone)
+		subset.rules = append(subset.rules, &clone)
 	}
-	next.metered = func() ([]cel.Program, error) {
-		all, err := p.metered()
+	subset.metered = func() ([]cel.Program, error) {
+		allPrograms, err := p.metered()
 		if err != nil {
 			return nil, err
 		}
 		metered := make([]cel.Program, len(indexes))
-		for i, at := range indexes {
-			metered[i] = all[at]
+		for i, originalIndex := range indexes {
+			metered[i] = allPrograms[originalIndex]
 		}
 		return metered, nil
 	}
-	next.arrange()
-	return next
+	subset.arrange()
+	return subset
 }

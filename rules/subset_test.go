@@ -21,8 +21,8 @@ func describeDecision(p *rules.Program, f *rules.Facts) string {
 	return text
 }
 
-// Without must return the same program as the text without these rules. This includes payments with
-// words that only the removed rules know.
+// Without must behave like a program compiled from the source with the rules deleted, even for
+// payments with field values that only the deleted rules mention.
 func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expressions := make([]string, 8)
@@ -34,7 +34,7 @@ func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
 		}
 		program := compileAffordable(t, expressions)
 		text, removed := newRuleSet(expressions...), []string{"none"}
-		for _, i := range rapid.SliceOfNDistinct(rapid.IntRange(0, 7), 1, 3, rapid.ID[int]).Draw(t, "gone") {
+		for _, i := range rapid.SliceOfNDistinct(rapid.IntRange(0, 7), 1, 3, rapid.ID[int]).Draw(t, "removed") {
 			removed = append(removed, fmt.Sprintf("r%d", i))
 			text = regexp.MustCompile(fmt.Sprintf(`(?m)^- id: r%d\n(  .*\n)*`, i)).ReplaceAll(text, nil)
 		}
@@ -62,7 +62,7 @@ func TestWithoutEqualsTheTextWithoutTheRules(t *testing.T) {
 	})
 }
 
-// WithOnly must return the same program as Without with all other rules.
+// WithOnly must equal Without applied to the remaining rules.
 func TestOnlyEqualsWithoutTheOtherRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expressions := make([]string, 6)
@@ -72,7 +72,7 @@ func TestOnlyEqualsWithoutTheOtherRules(t *testing.T) {
 		program := compileAffordable(t, expressions)
 		kept, removed := []string{"none"}, []string{"none"}
 		for _, r := range program.Rules() {
-			if rapid.Bool().Draw(t, "alone") {
+			if rapid.Bool().Draw(t, "kept") {
 				kept = append(kept, r.ID)
 			} else {
 				removed = append(removed, r.ID)

@@ -2,9 +2,10 @@ package rules
 
 import "github.com/risknet/risknet/risk"
 
-// Uncounted returns the rules that read velocity, signs of a stolen card, or the products of the payee's acquirer, if
-// the node did not count or look them up for an earlier program. The argument has the wants of the
-// earlier program. On facts from that time, such a rule reads zeros, so its result may be wrong.
+// Uncounted returns the rules that read data which the node did not collect for an earlier program:
+// payment counters, signs of a stolen card, or the products of the payee's acquirer. earlier
+// describes the data that was collected. For payments from that time, these rules read zeros, so
+// their results may be wrong.
 func (p *Program) Uncounted(earlier *Wants) (list []*Rule) {
 	for _, r := range p.rules {
 		if r.readsUncounted(earlier) {

@@ -13,7 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportValues reports comparisons of a fact with a value that the fact never has.
+// reportValues warns if a rule compares a fact, such as payment.hour, with a value that the fact
+// can never have.
 func (v *review) reportValues(r *reviewedRule) {
 	if r.Code != 0 && !isRiskCode(int64(r.Code)) {
 		v.warn(r, "code %d is no merchant risk type of the PCAC; the nearest is %d", r.Code, NearestRiskCode(int64(r.Code)))
@@ -28,8 +29,8 @@ func (v *review) reportValues(r *reviewedRule) {
 // valueReview checks the values in one expression.
 type valueReview struct {
 	*condition
-	loops map[string]string // the fact whose codes a loop reads, by loop variable
-	yuan  map[int64]bool    // amounts in yuan that the reason names
+	loops map[string]string // loop variable -> name of the code list it iterates
+	yuan  map[int64]bool    // yuan amounts mentioned in the rule's reason text
 	texts []string
 }
 
@@ -70,22 +71,21 @@ func (c *valueReview) visit(e ast.Expr) {
 	}
 }
 
-// reviewWords reports a comparison with a word that the fact never has.
+// reviewWords warns about words that are not in the fact's vocabulary.
 func (c *valueReview) reviewWords(operand ast.Expr, words []string) {
 	f := c.fact(operand)
 	if f == nil || vocabularies[f.name] == nil {
 		return
 	}
-	known := vocabularies[f.name]
+	vocab := vocabularies[f.name]
 	for _, word := range words {
-		if !known.knows(word) {
-			c.report("%s is compared with %q, which is no %s; %s", f.name, word, known.name, known.suggest(word))
+		if !vocab.knows(word) {
+			c.report("%s is compared with %q, which is no %s; %s", f.name, word, vocab.name, vocab.suggest(word))
 		}
 	}
 }
 
-// reviewPart reports a comparison that is never true, because no valid word begins with, ends with
-// or contains the text.
+// reviewPart warns about a call of startsWith, endsWith or contains that matches no valid word.
 func (c *valueReview) reviewPart(call ast.CallExpr) {
 	if !call.IsMemberFunction() {
 		return
@@ -95,14 +95,14 @@ func (c *valueReview) reviewPart(call ast.CallExpr) {
 	if !ok || f == nil || vocabularies[f.name] == nil || vocabularies[f.name].isValid != nil {
 		return
 	}
-	known, wanted := vocabularies[f.name], part{call.FunctionName(), text}
-	if !slices.ContainsFunc(known.words, func(word string) bool { _, ok := wanted.respell(word); return ok }) {
-		c.report("%s.%s(%q) is never true, because no %s has that; %s", f.name, call.FunctionName(), text, known.name, known.suggest(text))
+	vocab, wanted := vocabularies[f.name], part{call.FunctionName(), text}
+	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.respell(word); return ok }) {
+		c.report("%s.%s(%q) is never true, because no %s has that; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
 	}
 }
 
-// reviewNumbers reports a comparison with a number that the fact never has, and a comparison that
-// is never true.
+// reviewNumbers warns about a number outside the fact's range, and about a comparison that is never
+// true.
 func (c *valueReview) reviewNumbers(e, operand ast.Expr, spans []span) {
 	if codes := c.loops[identName(operand)]; codes != "" {
 		for _, v := range comparedValues(e, spans) {
@@ -155,7 +155,7 @@ func identName(e ast.Expr) string {
 	return e.AsIdent()
 }
 
-// rangeText describes the numbers that a fact can be.
+// rangeText describes the value range of a numeric fact.
 func rangeText(f *fact) string {
 	switch f.name {
 	case "payment.hour":
@@ -182,15 +182,16 @@ func (c *valueReview) reviewCode(codes string, code int64) {
 	}
 }
 
-// NearestRiskCode returns the risk code of the PCAC whose digits are most similar to those of a
-// wrong code. If several are equally similar, it returns the code with the smallest difference.
+// NearestRiskCode returns the valid risk code with the smallest edit distance to code. Ties go to
+// the numerically closest. The codes are defined by the Payment & Clearing Association of China
+// (PCAC).
 func NearestRiskCode(code int64) int64 {
-	best, nearest := int64(0), int64(math.MaxInt64)
-	for _, known := range riskCodes() {
-		difference := 1_000*int64(distance(fmt.Sprint(code), fmt.Sprint(known))) + min(999, max(code-known, known-code))
-		if difference < nearest {
-			best, nearest = known, difference
+	bestCode, minDifference := int64(0), int64(math.MaxInt64)
+	for _, validCode := range riskCodes() {
+		difference := 1_000*int64(distance(fmt.Sprint(code), fmt.Sprint(validCode))) + min(999, max(code-validCode, validCode-code))
+		if difference < minDifference {
+			bestCode, minDifference = validCode, difference
 		}
 	}
-	return best
+	return bestCode
 }

@@ -8,16 +8,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// vocabulary describes the valid words of a text fact.
+// vocabulary describes the valid values (words) of a string that rules can read, such as
+// payment.currency.
 type vocabulary struct {
 	name        string            // such as "channel of a payment", for messages
 	words       []string          // the most common first
-	corrections map[string]string // common mistakes, each with the right word
+	corrections map[string]string // maps common mistakes to the right word
 	isValid     func(string) bool // validates a word; used if there are too many to list
 	description string            // describes the form of a valid word, for messages
 }
 
-// vocabularies has the vocabulary of each text fact that has one. For risk codes see riskCodes.
+// vocabularies is keyed by the name that rules use. For risk codes, see riskCodes.
 var vocabularies = map[string]*vocabulary{
 	"payment.currency":      &currencies,
 	"payment.country":       &countries,
@@ -72,8 +73,7 @@ func isRiskCode(code int64) bool {
 	return slices.Contains(riskCodes(), code) || slices.Contains(personCodes(), code)
 }
 
-// knows reports whether a fact can have this word. An empty word is valid, because callers may
-// leave the field out.
+// knows reports whether word is valid. An empty word is valid, because the fields are optional.
 func (v *vocabulary) knows(word string) bool {
 	return word == "" || v.isValid != nil && v.isValid(word) || slices.Contains(v.words, word)
 }
@@ -83,18 +83,18 @@ func (v *vocabulary) knows(word string) bool {
 func (v *vocabulary) suggest(word string) string {
 	folded := foldWord(word)
 	correction := v.corrections[folded]
-	limit := 1 // codes of two or three letters are similar to many others
+	limit := 1 // short codes resemble many other codes
 	if v.description == "" {
 		limit = max(2, len(folded)/4)
 	}
-	for _, known := range v.words {
-		edits := distance(folded, foldWord(known))
+	for _, validWord := range v.words {
+		edits := distance(folded, foldWord(validWord))
 		if edits == 0 {
-			correction = known
+			correction = validWord
 			break
 		}
-		if correction == "" && edits <= limit && len(known) > 2 {
-			correction = known
+		if correction == "" && edits <= limit && len(validWord) > 2 {
+			correction = validWord
 		}
 	}
 	switch {

@@ -15,7 +15,7 @@ import (
 // the rule anyway.
 type Warning struct {
 	Rule string // id of the rule
-	Line int    // of the rule in its file
+	Line int    // line of the rule in its file
 	Text string // what is wrong, and what to do
 }
 
@@ -25,9 +25,9 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 //
 //   - stop many payments although nothing is listed
 //   - can never be true
-//   - change no answer, because another rule advises as much whenever they are true
-//   - compare a fact with a value that it never has, or an amount in fen with yuan
-//   - read velocity (counts of payments), but only run in phase post, in which payments are not counted
+//   - are redundant, because another rule always gives the same or stricter advice
+//   - compare a field with an impossible value, or an amount in fen with yuan
+//   - read payment counters but run only in phase post, where payments are not counted
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
 	v.trySample()
@@ -40,14 +40,14 @@ func (p *Program) Warnings() []Warning {
 		v.reportShare(r)
 		v.reportVelocity(r)
 	}
-	for _, r := range slices.Backward(v.rules) { // of two equal rules, the later one is superfluous
-		v.reportHidden(r)
+	for _, r := range slices.Backward(v.rules) { // of two equal rules, report the later one
+		v.reportRedundant(r)
 	}
 	slices.SortStableFunc(v.warnings, func(a, b Warning) int { return a.Line - b.Line })
 	return v.warnings
 }
 
-// review is one search for warnings.
+// review holds the state of one call of Warnings.
 type review struct {
 	program  *Program
 	rules    []*reviewedRule
@@ -58,15 +58,15 @@ type review struct {
 // reviewedRule is one rule in a review.
 type reviewedRule struct {
 	*compiled
-	condition *condition
-	test      flagFunc               // nil if the rule runs in cel-go
-	metered   cel.Program            // the rule in cel-go, if test is nil
-	reads     []*fact                // each fact once, in the order of the expression
-	warned    bool                   // the rule already has a warning
-	stopsMany bool                   // it stops a large share of ordinary payments
-	hidden    bool                   // another rule makes it superfluous; see [review.hides]
-	ordinary  tally                  // results on ordinary payments
-	blank     [blankFieldCount]tally // results on payments without one of blankFields
+	condition   *condition
+	test        flagFunc               // nil if the rule needs the cel-go interpreter
+	metered     cel.Program            // the interpreted rule, if test is nil
+	reads       []*fact                // distinct inputs of the rule, in source order
+	warned      bool                   // the rule already has a warning
+	stopsMany   bool                   // it stops a large share of ordinary payments
+	isRedundant bool                   // see [review.makesRedundant]
+	ordinary    tally                  // results on ordinary payments
+	blank       [blankFieldCount]tally // results on payments without one of blankFields
 }
 
 func newReview(p *Program) *review {
@@ -93,14 +93,14 @@ func (v *review) warn(r *reviewedRule, format string, args ...any) {
 	v.warnings = append(v.warnings, Warning{Rule: r.ID, Line: r.Line, Text: fmt.Sprintf(format, args...)})
 }
 
-// isImpossible reports whether there is a proof that a rule is never true. It returns false for a
-// rule that can fail, because a failure has an effect.
+// isImpossible reports whether the rule is provably never true. It returns false for a rule that
+// can fail, because a failure affects the advice.
 func (v *review) isImpossible(r *reviewedRule) bool {
 	return r.test != nil && !isPossible(goal{r.condition, r.condition.root, true})
 }
 
-// reportVelocity reports a rule that reads velocity, but runs neither in phase pre nor in phase in.
-// A node counts payments only in these two phases.
+// reportVelocity warns if a rule reads payment counters but runs in neither of the phases "pre" and
+// "in". A node counts payments only in those phases.
 func (v *review) reportVelocity(r *reviewedRule) {
 	if r.moves == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
 		return
@@ -120,41 +120,40 @@ func (r *Rule) PhaseNames() (names []string) {
 	return names
 }
 
-// reportHidden reports a rule that changes no answer. This is so if, in each of its phases, there
-// is another rule that is true whenever this rule is, and whose advice is at least as strict.
-func (v *review) reportHidden(r *reviewedRule) {
+// reportRedundant warns if, in each of r's phases, another rule makes r redundant.
+func (v *review) reportRedundant(r *reviewedRule) {
 	if r.Mode == Shadow || r.warned || r.test == nil {
 		return
 	}
-	var hidingRules []string
+	var coveringRules []string
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
 		if !r.In(phase) {
 			continue
 		}
-		i := slices.IndexFunc(v.rules, func(o *reviewedRule) bool { return o.In(phase) && v.hides(o, r) })
+		i := slices.IndexFunc(v.rules, func(other *reviewedRule) bool { return other.In(phase) && v.makesRedundant(other, r) })
 		if i < 0 {
 			return
 		}
-		if name := fmt.Sprintf("%q", v.rules[i].ID); !slices.Contains(hidingRules, name) {
-			hidingRules = append(hidingRules, name)
+		if name := fmt.Sprintf("%q", v.rules[i].ID); !slices.Contains(coveringRules, name) {
+			coveringRules = append(coveringRules, name)
 		}
 	}
-	r.hidden = true
-	v.warn(r, "changes no advice: whenever it is true, %s advises as much or more; remove it or give it stricter advice", strings.Join(hidingRules, " or "))
+	r.isRedundant = true
+	v.warn(r, "changes no advice: whenever it is true, %s advises as much or more; remove it or give it stricter advice", strings.Join(coveringRules, " or "))
 }
 
-// hides reports whether rule o makes rule r superfluous: o is true whenever r is, and its advice is
-// at least as strict. A rule that is itself superfluous does not count as o. So its author can
-// remove all reported rules at once.
-func (v *review) hides(o, r *reviewedRule) bool {
-	return o != r && o.Mode != Shadow && !o.stopsMany && !o.hidden && o.test != nil && o.Advice >= r.Advice && canAdviseAsMuch(o, r) && v.implies(r, o)
+// makesRedundant reports whether other is true whenever r is, with advice at least as strict. It
+// returns false if other is itself redundant, so that the author can safely remove all reported
+// rules at once.
+func (v *review) makesRedundant(other, r *reviewedRule) bool {
+	return other != r && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
-// canAdviseAsMuch reports whether rule o can advise at least as much as rule r whenever both are
-// true. The listings of the subjects that a rule reads limit its advice (see [Program.Decide]). So
-// each group of subjects whose listings o reads must include a group whose listings r reads.
-func canAdviseAsMuch(o, r *reviewedRule) bool {
-	for _, wide := range o.asks {
+// canAdviseAsMuch reports whether the cap on other's advice is at least as high as r's. A rule's
+// advice is capped by the listings of the subjects that it reads (see [Program.Decide]). So each
+// set of subjects that other reads must include a set that r reads.
+func canAdviseAsMuch(other, r *reviewedRule) bool {
+	for _, wide := range other.asks {
 		if !slices.ContainsFunc(r.asks, func(narrow subjects) bool { return wide&subjectAny != 0 || narrow&^wide == 0 }) {
 			return false
 		}
@@ -163,29 +162,29 @@ func canAdviseAsMuch(o, r *reviewedRule) bool {
 }
 
 // maxPairSteps limits the proofs about pairs of rules to about a second. In sets of a thousand
-// rules and more, hidden rules may therefore be missed.
+// rules or more, redundant rules may therefore be missed.
 const maxPairSteps = 500_000
 
-// implies reports whether there is a proof that rule o is true whenever rule r is.
-func (v *review) implies(r, o *reviewedRule) bool {
-	for _, f := range o.reads { // r says nothing about facts that it does not read
+// implies reports whether other is provably true whenever r is.
+func (v *review) implies(r, other *reviewedRule) bool {
+	for _, f := range other.reads { // r cannot constrain an input that it does not read
 		if f.about == 0 && !slices.Contains(r.reads, f) {
 			return false
 		}
 	}
-	if v.steps <= 0 || r.key.allowsMore(&o.key) {
+	if v.steps <= 0 || r.key.allowsMore(&other.key) {
 		return false
 	}
 	p := prover{steps: min(maxSteps, v.steps)}
 	stepsBefore := p.steps
-	holds := !p.isPossible([]goal{{r.condition, r.condition.root, true}, {o.condition, o.condition.root, false}}, newPossibleValues())
+	holds := !p.isPossible([]goal{{r.condition, r.condition.root, true}, {other.condition, other.condition.root, false}}, newPossibleValues())
 	v.steps -= stepsBefore - p.steps
 	return holds
 }
 
-// allowsMore reports whether the rules of k and o compare the same fact with constants, and k's
-// rule allows a value that o's rule does not. Then k's rule can be true while o's rule is false,
-// and no proof is needed. This is so for most pairs in a large set.
+// allowsMore reports whether both rules compare the same input with constants, and k's rule accepts
+// a value that o's rule does not. If so, the first rule does not imply the second. This shortcut
+// avoids a proof for most pairs in a large set.
 func (k *key) allowsMore(o *key) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// ruleSet returns the text of a rule set. Each argument has the advice and the condition of a rule,
-// and can begin with a phase, as in "post: deny payee.listed".
+// ruleSet returns the source of a rule set. Each argument is one rule in the form "[phase: ]advice
+// condition", such as "post: deny payee.listed".
 func ruleSet(lines ...string) []byte {
 	var b strings.Builder
 	b.WriteString("name: written\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n")
@@ -223,10 +223,10 @@ func TestVelocityInPhasePostHasAWarning(t *testing.T) {
 	}
 }
 
-// If a warning says that a rule is never true, or that it changes no answer, this must be so for
-// any payment.
+// If a warning claims that a rule is never true or is redundant, the claim must hold for every
+// payment.
 func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
-	impossibleRules, hiddenRules := 0, 0
+	impossibleRules, redundantRules := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := grammar{t: t}
 		lines := make([]string, 6)
@@ -246,7 +246,7 @@ func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
 		for _, w := range p.Warnings() {
 			warningTexts[w.Rule] += w.Text
 		}
-		hasWarning := func(r *rules.Rule, what string) bool { return strings.Contains(warningTexts[r.ID], what) }
+		hasWarning := func(r *rules.Rule, text string) bool { return strings.Contains(warningTexts[r.ID], text) }
 		for _, r := range p.Rules() {
 			if hasWarning(r, "can never be true") {
 				impossibleRules++
@@ -266,19 +266,19 @@ func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
 					t.Fatalf("rule %s: %s\nfires: %s\n%s\n%+v", r.ID, warningTexts[r.ID], describeRules(&d), strings.Join(lines, "\n"), f)
 				}
 				if hasWarning(r, "changes no advice") {
-					hiddenRules++
+					redundantRules++
 				}
 			}
 		}
 	})
-	t.Logf("%d rules had the warning that they are never true; rules with the warning that they change no advice fired %d times", impossibleRules, hiddenRules)
-	if impossibleRules == 0 || hiddenRules == 0 {
-		t.Error("no drawn rule was impossible or hidden, so the test has checked nothing")
+	t.Logf("%d rules had the warning that they are never true; rules with the warning that they change no advice fired %d times", impossibleRules, redundantRules)
+	if impossibleRules == 0 || redundantRules == 0 {
+		t.Error("no drawn rule was impossible or redundant, so the test verified nothing")
 	}
 }
 
-// makeConsistent changes random facts to facts that a check can produce: a subject that is on a
-// list is listed, a subject that is only a victim is not a suspect, and Any combines all subjects.
+// makeConsistent adjusts random facts to a state that a real check can produce. A listed subject
+// that is not a suspect becomes a victim, and f.Any becomes the combination of all subjects.
 func makeConsistent(f *rules.Facts) *rules.Facts {
 	f.Payment.Amount = max(0, f.Payment.Amount)
 	f.Any = rules.About{}

@@ -11,19 +11,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A word is the value of a field with documented values, such as the channel or the currency of a
-// payment. Payments and rules do not always spell a word in the same way: OUTBOUND and outbound,
-// RMB and CNY. So a rule is evaluated with its own spelling of the payment's word. If the payment
-// and all active rules have the documented spelling, this takes only a comparison.
+// A word is the value of an enumerated field, such as the channel or the currency of a payment.
+// Payments and rules may spell a word differently: OUTBOUND and outbound, RMB and CNY. So each rule
+// is evaluated with its own spelling of the payment's word. In the common case, everybody uses the
+// documented spelling and no respelling is needed.
 
 // wordField is a payment field whose value is a word.
 type wordField struct {
-	name       string // the field in check.proto, and the fact with the same name
+	name       string // the name in check.proto and in rules
 	value      func(*risk.Payment) *string
 	vocabulary *risk.Vocabulary
-	// allowsOwn is true if institutions may use their own words. Then a rule may have a word that
-	// is not documented.
-	allowsOwn bool
+	// allowsCustom is true if institutions may use undocumented words.
+	allowsCustom bool
 }
 
 var wordFields = [...]wordField{
@@ -34,10 +33,10 @@ var wordFields = [...]wordField{
 	{"payment.payer_country", func(p *risk.Payment) *string { return &p.PayerCountry }, risk.Countries, false},
 }
 
-// wordSet has a bit for each of wordFields.
+// wordSet is a bit set of indexes into wordFields.
 type wordSet uint8
 
-// lexicon has the words with which the rules of a program compare one field.
+// lexicon holds the words that a program's rules compare with one field.
 type lexicon struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
@@ -45,13 +44,13 @@ type lexicon struct {
 	respelledWords map[string]bool // documented words that a rule spells differently
 }
 
-// part is a comparison with the beginning, the end or any part of a word.
+// part is a call of startsWith, endsWith or contains, with its argument.
 type part struct {
 	function, text string
 }
 
-// isIn reports whether a word has this part, in the same spelling.
-func (p part) isIn(word string) bool {
+// matches reports whether word matches p exactly, without respelling.
+func (p part) matches(word string) bool {
 	switch p.function {
 	case overloads.StartsWith:
 		return strings.HasPrefix(word, p.text)
@@ -62,9 +61,8 @@ func (p part) isIn(word string) bool {
 	}
 }
 
-// respell changes the spelling of a word so that the word has this part. For example, the part
-// "PROGRAM" changes mini_program to mini_PROGRAM. It returns false if the word does not have the
-// part in any spelling.
+// respell returns a spelling of word that matches p. For example, contains("PROGRAM") turns
+// mini_program into mini_PROGRAM. It returns false if no spelling matches.
 func (p part) respell(word string) (string, bool) {
 	first, last := 0, len(word)-len(p.text)
 	switch p.function {
@@ -91,11 +89,11 @@ type usage struct {
 	comparisons int                 // how many of these reads are comparisons with words
 }
 
-// hasOtherUse reports whether the rule also uses the word in another way, for example to count its
-// letters.
+// hasOtherUse reports whether the rule uses the field for more than comparisons, for example for
+// its length.
 func (u *usage) hasOtherUse() bool { return u.comparisons < u.reads }
 
-// wordsIn returns the fields with words that an expression reads.
+// wordsIn returns the wordFields that an expression reads.
 func (c *closer) wordsIn(e ast.Expr) (set wordSet) {
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
 		if i := c.wordField(e); i >= 0 {
@@ -105,38 +103,38 @@ func (c *closer) wordsIn(e ast.Expr) (set wordSet) {
 	return set
 }
 
-// wordField returns the index in wordFields of the field that an expression names. It returns -1
-// for any other expression.
+// wordField returns the index in wordFields of the field that e refers to, or -1.
 func (c *closer) wordField(e ast.Expr) int {
 	f := c.fact(e)
 	return slices.IndexFunc(wordFields[:], func(w wordField) bool { return f != nil && f.name == w.name })
 }
 
-// fieldUsages returns how a rule reads each field. It has nil for a field that the rule does not read.
-func (c *closer) fieldUsages() (all [len(wordFields)]*usage) {
-	usageOf := func(e ast.Expr) *usage {
+// fieldUsages returns the rule's usage of each field, or nil for a field that the rule does not
+// read.
+func (c *closer) fieldUsages() (usages [len(wordFields)]*usage) {
+	usageFor := func(e ast.Expr) *usage {
 		i := c.wordField(e)
 		if i < 0 {
 			return nil
 		}
-		if all[i] == nil {
-			all[i] = &usage{}
+		if usages[i] == nil {
+			usages[i] = &usage{}
 		}
-		return all[i]
+		return usages[i]
 	}
 	var texts []string
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if text, ok := literalText(e); ok {
 			texts = append(texts, text)
 		}
-		if u := usageOf(e); u != nil {
+		if u := usageFor(e); u != nil {
 			u.reads++
 		}
 		if e.Kind() == ast.CallKind {
-			recordComparison(e.AsCall(), usageOf)
+			recordComparison(e.AsCall(), usageFor)
 		}
 	}))
-	for i, u := range all {
+	for i, u := range usages {
 		if u == nil {
 			continue
 		}
@@ -145,11 +143,11 @@ func (c *closer) fieldUsages() (all [len(wordFields)]*usage) {
 		}
 		u.prepareSpellings(&wordFields[i])
 	}
-	return all
+	return usages
 }
 
 // recordComparison records the words with which a call compares fields.
-func recordComparison(call ast.CallExpr, usageOf func(ast.Expr) *usage) {
+func recordComparison(call ast.CallExpr, usageFor func(ast.Expr) *usage) {
 	operands := call.Args()
 	if call.IsMemberFunction() {
 		operands = append([]ast.Expr{call.Target()}, operands...)
@@ -157,7 +155,7 @@ func recordComparison(call ast.CallExpr, usageOf func(ast.Expr) *usage) {
 	switch call.FunctionName() {
 	case overloads.StartsWith, overloads.EndsWith, overloads.Contains:
 		if text, ok := literalText(operands[1]); ok {
-			if u := usageOf(operands[0]); u != nil {
+			if u := usageFor(operands[0]); u != nil {
 				u.parts, u.comparisons = append(u.parts, part{call.FunctionName(), text}), u.comparisons+1
 			}
 		}
@@ -176,7 +174,7 @@ func recordComparison(call ast.CallExpr, usageOf func(ast.Expr) *usage) {
 		for _, e := range elements {
 			if text, ok := literalText(e); ok {
 				words = append(words, text)
-			} else if u := usageOf(e); u != nil {
+			} else if u := usageFor(e); u != nil {
 				usages = append(usages, u)
 			} else {
 				return // the field is compared with a value that is not constant
@@ -188,18 +186,18 @@ func recordComparison(call ast.CallExpr, usageOf func(ast.Expr) *usage) {
 	}
 }
 
-// prepareSpellings prepares the spellings with which the rule is evaluated.
+// prepareSpellings fills u.spellings and u.candidates.
 func (u *usage) prepareSpellings(field *wordField) {
 	u.spellings = map[string][]string{}
 	var documented []string
 	if len(u.parts) > 0 || u.hasOtherUse() {
 		documented = field.vocabulary.Words()
 	}
-	add := func(standard, written string) {
-		if key := risk.FoldWord(standard); !slices.Contains(u.spellings[key], written) {
-			u.spellings[key] = append(u.spellings[key], written)
+	add := func(standard, spelled string) {
+		if key := risk.FoldWord(standard); !slices.Contains(u.spellings[key], spelled) {
+			u.spellings[key] = append(u.spellings[key], spelled)
 		}
-		u.candidates = append(u.candidates, written)
+		u.candidates = append(u.candidates, spelled)
 	}
 	for _, word := range u.words {
 		add(word, word)
@@ -207,19 +205,19 @@ func (u *usage) prepareSpellings(field *wordField) {
 	for _, p := range u.parts {
 		u.candidates = append(u.candidates, p.text)
 		for _, word := range documented {
-			if written, ok := p.respell(word); ok {
-				add(word, written)
+			if spelled, ok := p.respell(word); ok {
+				add(word, spelled)
 			}
 		}
 	}
-	if u.hasOtherUse() && field.allowsOwn {
+	if u.hasOtherUse() && field.allowsCustom {
 		u.candidates = append(u.candidates, documented...)
 	}
 	slices.Sort(u.candidates)
 	u.candidates = slices.DeleteFunc(slices.Compact(u.candidates), func(word string) bool { return word == "" })
 }
 
-// collectWords collects the words with which the rules of a program compare each field.
+// collectWords builds the lexicon of each field.
 func (p *Program) collectWords() {
 	for i, field := range wordFields {
 		l := &p.words[i]
@@ -234,8 +232,8 @@ func (p *Program) collectWords() {
 			for _, word := range u.words {
 				l.exactWords[word], l.foldedWords[risk.FoldWord(word)] = true, true
 			}
-			for _, written := range u.spellings {
-				for _, word := range written {
+			for _, spelled := range u.spellings {
+				for _, word := range spelled {
 					if standard, ok := field.vocabulary.Named(word); ok && standard != word && risk.SameWord(standard, word) {
 						l.respelledWords[standard] = true
 					}
@@ -245,7 +243,7 @@ func (p *Program) collectWords() {
 	}
 }
 
-// knows reports whether a rule compares the field with this word in the same spelling.
+// knows reports whether some rule mentions or matches word in exactly this spelling.
 func (l *lexicon) knows(word string) bool {
-	return l.exactWords[word] || slices.ContainsFunc(l.parts, func(p part) bool { return p.text != "" && p.isIn(word) })
+	return l.exactWords[word] || slices.ContainsFunc(l.parts, func(p part) bool { return p.text != "" && p.matches(word) })
 }

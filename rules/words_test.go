@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// fires reports whether a rule with this condition fires. It also verifies that Decide and cel-go
-// come to the same decision.
+// fires reports whether a rule with this condition fires. It also verifies that Decide agrees with
+// the cel-go interpreter.
 func fires(t interface {
 	Fatal(...any)
 	Fatalf(string, ...any)
@@ -29,7 +29,7 @@ func fires(t interface {
 		t.Fatalf("%s, %+v: Decide says %s, cel-go %s", when, payment, describeRules(d), describeRules(want))
 	}
 	if f.Payment != payment {
-		t.Fatalf("the payment has become %+v", f.Payment)
+		t.Fatalf("the payment was modified: %+v", f.Payment)
 	}
 	return len(d.Fired) == 1, d
 }
@@ -78,7 +78,8 @@ func TestRuleIsEvaluatedWithItsOwnSpelling(t *testing.T) {
 	}
 }
 
-// The spelling of a documented word makes no difference to any rule.
+// A word is the value of an enumerated field, such as payment.channel. The spelling of a documented
+// word must not affect any rule.
 func TestSpellingOfAWordDoesNotChangeTheDecision(t *testing.T) {
 	respell := func(t *rapid.T, word string) string {
 		letters := []byte(word)
@@ -118,8 +119,8 @@ func TestSpellingOfAWordDoesNotChangeTheDecision(t *testing.T) {
 	})
 }
 
-// If a condition is true for the words exactly as the payment has them, the rule must fire. This
-// must also be so if such a word stands for another one, as RMB stands for CNY.
+// If a condition is literally true for a payment, the rule must fire, even if the payment uses an
+// alias such as RMB for CNY.
 func TestRuleFiresForTheWordAsGiven(t *testing.T) {
 	given := []string{"OUTBOUND", "outbound", "Out-Bound", "inbound", "own", "OWN", "x"}
 	codes := []string{"CNY", "RMB", "CNH", "USD"}
@@ -178,15 +179,15 @@ func TestMissedTriesTheWordsOfRules(t *testing.T) {
 		f, d := &rules.Facts{Payment: test.payment}, &rules.Decision{}
 		p.Decide(f, d)
 		if missed := p.Missed(f, d); len(d.Unknown) != test.unknown || (missed != nil) != test.missed {
-			t.Errorf("%s: unknown are %v, and missed is %v", test.name, d.Unknown, missed)
+			t.Errorf("%s: got unknown words %v and missed rule %v", test.name, d.Unknown, missed)
 		}
 		if f.Payment != test.payment {
-			t.Errorf("%s: the payment has become %+v", test.name, f.Payment)
+			t.Errorf("%s: the payment was modified: %+v", test.name, f.Payment)
 		}
 	}
 }
 
-// Rules with their own spellings must not slow down payments that have other documented words.
+// A rule with an unusual spelling must not slow down payments that do not use that word.
 func TestDocumentedWordsAllocateNothing(t *testing.T) {
 	p, err := rules.Compile(newRuleSet(`payment.scene == "OUTBOUND"`, `payment.currency == "RMB" && payment.channel == "own"`))
 	if err != nil {
