@@ -27,7 +27,7 @@ func noteWithCosignatures(t *testing.T, cosigners int) (text string, log Verifie
 func TestCheckpointWith300CosignaturesOpens(t *testing.T) {
 	text, log, keys := noteWithCosignatures(t, 300)
 	if _, err := note.Open([]byte(text), note.VerifierList(log)); err == nil {
-		t.Error("package note opens the checkpoint by itself; keepSignaturesOf is not needed any more")
+		t.Error("note.Open now accepts this many signatures, so keepSignaturesOf can be removed")
 	}
 	c, signers, err := OpenCheckpoint([]byte(text), testOrigin, keys[299], log, keys[120])
 	if err != nil || c != testCheckpoint() || len(signers) != 3 || signers[0].Name != testOrigin || signers[1].Time.Unix() != 1_700_000_120 || signers[2].Time.Unix() != 1_700_000_299 {
@@ -44,7 +44,7 @@ func TestInvalidCheckpointsWithManyCosignaturesAreRefused(t *testing.T) {
 	lastLine := lines[len(lines)-1]
 	for name, forged := range map[string]string{
 		"another size":                       strings.Replace(text, "\n5\n", "\n6\n", 1),
-		"a line that is no signature":        replaceLine(200, "nothing\n"),
+		"a line that is not a signature":     replaceLine(200, "nothing\n"),
 		"a line without a signature":         replaceLine(200, "— name\n"),
 		"a missing line end":                 strings.TrimSuffix(text, "\n"),
 		"a forged signature":                 replaceLine(len(lines)-1, strings.Replace(lastLine, lastLine[len(lastLine)-20:len(lastLine)-10], "AAAAAAAAAA", 1)),
@@ -54,7 +54,7 @@ func TestInvalidCheckpointsWithManyCosignaturesAreRefused(t *testing.T) {
 		"control characters between lines":   replaceLine(200, lines[200]+"\x01\n"),
 	} {
 		if _, signers, err := OpenCheckpoint([]byte(forged), testOrigin, log, keys[299]); err == nil {
-			t.Errorf("%s: is opened, by %v", name, signers)
+			t.Errorf("%s: got signers %v, want an error", name, signers)
 		}
 	}
 }

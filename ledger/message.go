@@ -2,9 +2,9 @@ package ledger
 
 import "fmt"
 
-// The nodes of two institutions sign the messages that they send each other, and the receipts for
-// them. Both are signed notes, like checkpoints of the ledger. The signed text contains the SHA-256
-// of the message.
+// Nodes sign the messages that they exchange between institutions, and the receipts for those
+// messages. Each signature is a signed note (golang.org/x/mod/sumdb/note) whose text contains the
+// SHA-256 of the message. The origin is the name of the network.
 
 // MessageText returns the text that the sender of a message signs: <origin>/message, and the hash
 // in hex.
@@ -13,9 +13,9 @@ func MessageText(origin string, message Hash) string {
 }
 
 // ReceiptText returns the text that the receiver of a message signs: <origin>/receipt, the hash in
-// hex, and the time when the message was on its disk, in milliseconds since 1970.
-func ReceiptText(origin string, message Hash, at int64) string {
-	return fmt.Sprintf("%s/receipt\n%x\n%d\n", origin, message, at)
+// hex, and the time at which the receiver stored the message, in Unix milliseconds.
+func ReceiptText(origin string, message Hash, storedAt int64) string {
+	return fmt.Sprintf("%s/receipt\n%x\n%d\n", origin, message, storedAt)
 }
 
 // SignMessage signs a message. The signer's name is the origin.
@@ -24,8 +24,8 @@ func SignMessage(message Hash, signer Signer) ([]byte, error) {
 }
 
 // SignReceipt signs a receipt.
-func SignReceipt(message Hash, at int64, signer Signer) ([]byte, error) {
-	return signStatement(signer.Name(), ReceiptText(signer.Name(), message, at), signer)
+func SignReceipt(message Hash, storedAt int64, signer Signer) ([]byte, error) {
+	return signStatement(signer.Name(), ReceiptText(signer.Name(), message, storedAt), signer)
 }
 
 // VerifyMessage verifies a node's signature of a message.
@@ -41,12 +41,12 @@ func VerifyMessage(signed []byte, message Hash, verifier Verifier) error {
 }
 
 // VerifyReceipt verifies a node's receipt for a message and a time.
-func VerifyReceipt(signed []byte, message Hash, at int64, verifier Verifier) error {
+func VerifyReceipt(signed []byte, message Hash, storedAt int64, verifier Verifier) error {
 	lines, err := openStatement(signed, "receipt", 3, verifier)
 	if err != nil {
 		return err
 	}
-	if lines[1] != fmt.Sprintf("%x", message) || lines[2] != fmt.Sprint(at) {
+	if lines[1] != fmt.Sprintf("%x", message) || lines[2] != fmt.Sprint(storedAt) {
 		return fmt.Errorf("the signature of %s is for another receipt", verifier.Name())
 	}
 	return nil

@@ -5,16 +5,16 @@ import "testing"
 func TestSignaturesAreValidForOneMessageOnly(t *testing.T) {
 	signer := must[Signer](t)(NewSigner(testOrigin, testKey(0)))
 	verifier := must[Verifier](t)(NewVerifier(testOrigin, publicOf(testKey(0))))
-	hash, at := Hash{1, 2}, int64(1_790_000_000_000)
+	hash, storedAt := Hash{1, 2}, int64(1_790_000_000_000)
 	message := must[[]byte](t)(SignMessage(hash, signer))
-	receipt := must[[]byte](t)(SignReceipt(hash, at, signer))
+	receipt := must[[]byte](t)(SignReceipt(hash, storedAt, signer))
 	if want := readFrozen(t); string(message) != want.Message || string(receipt) != want.Receipt {
-		t.Errorf("message and receipt are\n%q\n%q\nwant\n%q\n%q", message, receipt, want.Message, want.Receipt)
+		t.Errorf("got message and receipt\n%q\n%q\nwant\n%q\n%q", message, receipt, want.Message, want.Receipt)
 	}
 	if err := VerifyMessage(message, hash, verifier); err != nil {
 		t.Error(err)
 	}
-	if err := VerifyReceipt(receipt, hash, at, verifier); err != nil {
+	if err := VerifyReceipt(receipt, hash, storedAt, verifier); err != nil {
 		t.Error(err)
 	}
 
@@ -28,11 +28,11 @@ func TestSignaturesAreValidForOneMessageOnly(t *testing.T) {
 		"a receipt as a message":           VerifyMessage(receipt, hash, verifier),
 		"a promise as a message":           VerifyMessage(promise, hash, verifier),
 		"nothing as a message":             VerifyMessage(nil, hash, verifier),
-		"the receipt for another message":  VerifyReceipt(receipt, Hash{1, 3}, at, verifier),
-		"the receipt at another time":      VerifyReceipt(receipt, hash, at+1, verifier),
-		"the receipt of another node":      VerifyReceipt(receipt, hash, at, otherKey),
-		"a message as a receipt":           VerifyReceipt(message, hash, at, verifier),
-		"the receipt with a changed digit": VerifyReceipt([]byte(string(receipt[:80])+"f"+string(receipt[81:])), hash, at, verifier),
+		"the receipt for another message":  VerifyReceipt(receipt, Hash{1, 3}, storedAt, verifier),
+		"the receipt at another time":      VerifyReceipt(receipt, hash, storedAt+1, verifier),
+		"the receipt of another node":      VerifyReceipt(receipt, hash, storedAt, otherKey),
+		"a message as a receipt":           VerifyReceipt(message, hash, storedAt, verifier),
+		"the receipt with a changed digit": VerifyReceipt([]byte(string(receipt[:80])+"f"+string(receipt[81:])), hash, storedAt, verifier),
 	} {
 		if err == nil {
 			t.Errorf("%s is accepted", name)

@@ -6,9 +6,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// EachEmptyKey calls visit for each key without a value in a text. It stops at the first error of visit, and returns
-// this error. A key in a section or list has its full name, such as kinds.ip or tiers[2]. The argument written is the
-// text that the key has instead of a value: nothing, null or ~.
+// EachEmptyKey calls visit for each key in the YAML text that has no value, and returns the first
+// error from visit. key is the full name, such as kinds.ip or tiers[2]. written is the spelling of
+// the missing value: "", "null" or "~".
 func EachEmptyKey(text []byte, visit func(key, written string) error) error {
 	root, err := parse(text)
 	if err != nil || root == nil {
@@ -17,7 +17,7 @@ func EachEmptyKey(text []byte, visit func(key, written string) error) error {
 	return eachEmpty(root, "", visit)
 }
 
-// eachEmpty does not follow aliases, because the text has their values in another place.
+// eachEmpty does not follow aliases, because their values are visited at the anchor.
 func eachEmpty(n *yaml.Node, key string, visit func(key, written string) error) error {
 	if n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" {
 		return visit(key, n.Value)

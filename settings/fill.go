@@ -9,13 +9,13 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// fill sets a value from a YAML node. The work is limited by the length of the text, because the
-// type limits the depth, and an alias counts as one value.
+// fill sets v from a YAML node. Recursive aliases cannot make it loop, because the type of v limits
+// the depth.
 func fill(v reflect.Value, n *yaml.Node, key string) error {
 	n = resolve(n)
 	switch v.Kind() {
 	case reflect.Struct:
-		return eachEntry(n, key, keysOf(v.Type()), func(name string, value *yaml.Node) error {
+		return eachEntry(n, key, yamlKeys(v.Type()), func(name string, value *yaml.Node) error {
 			return fill(field(v, name), value, joinKey(key, name))
 		})
 	case reflect.Map:
@@ -35,9 +35,9 @@ func fill(v reflect.Value, n *yaml.Node, key string) error {
 	return nil
 }
 
-// eachEntry calls visit for the entries of a mapping. If keys is nil, all keys are permitted. An
-// empty node counts as an empty mapping, because it may be a section of which all lines are
-// comments.
+// eachEntry calls visit for each entry of a mapping. keys lists the permitted keys; nil permits
+// all. A null node counts as an empty mapping, because every line of a section may be commented
+// out.
 func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, value *yaml.Node) error) error {
 	switch {
 	case isNull(n):
@@ -47,7 +47,7 @@ func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, 
 	case n.Kind != yaml.MappingNode:
 		return errorAt(n, "%s: is a section; write its keys below it, one key: value a line", key)
 	}
-	lines := map[string]int{}
+	lineByKey := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name, value := resolve(n.Content[i]), n.Content[i+1]
 		switch {
@@ -57,10 +57,10 @@ func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, 
 			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest in the next line, indented", joinKey(key, quoteShort(name.Value)), firstPart(name.Value))
 		case keys != nil && !slices.Contains(keys, name.Value):
 			return errorAt(name, "%s is not a key; use %s", joinKey(key, quoteInnerKey(name, value)), strings.Join(keys, ", "))
-		case lines[name.Value] > 0:
-			return errorAt(name, "%s: is set twice, first in line %d; remove one of the two", joinKey(key, quoteShort(name.Value)), lines[name.Value])
+		case lineByKey[name.Value] > 0:
+			return errorAt(name, "%s: is set twice, first in line %d; remove one of the two", joinKey(key, quoteShort(name.Value)), lineByKey[name.Value])
 		}
-		lines[name.Value] = name.Line
+		lineByKey[name.Value] = name.Line
 		if err := visit(name.Value, value); err != nil {
 			return err
 		}
@@ -73,8 +73,8 @@ func firstPart(key string) string {
 	return name
 }
 
-// quoteInnerKey returns the name of an unknown section with the first key in it. The error shows this key, because
-// the user may have put it into the wrong section.
+// quoteInnerKey returns an unknown key for an error message. If the key is a section, the result
+// includes the section's first key, because the user may have put that key in the wrong section.
 func quoteInnerKey(name, value *yaml.Node) string {
 	if value = resolve(value); value.Kind == yaml.MappingNode && len(value.Content) > 0 && value.Content[0].Kind == yaml.ScalarNode {
 		return joinKey(quoteShort(name.Value), quoteShort(value.Content[0].Value))
@@ -82,7 +82,7 @@ func quoteInnerKey(name, value *yaml.Node) string {
 	return quoteShort(name.Value)
 }
 
-// fillList reads a sequence. A single text is read as a list with one item.
+// fillList sets v from a sequence. A single string counts as a list with one item.
 func fillList(v reflect.Value, n *yaml.Node, key string) error {
 	items := n.Content
 	switch {
@@ -109,7 +109,8 @@ func fillList(v reflect.Value, n *yaml.Node, key string) error {
 	return nil
 }
 
-// errorAt returns an error with its line. Values from the environment have no line.
+// errorAt returns an error prefixed with the node's line number. Values from the environment have
+// no line number.
 func errorAt(n *yaml.Node, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	if n.Line > 0 {
@@ -125,7 +126,7 @@ func joinKey(key, name string) string {
 	return key + "." + name
 }
 
-// resolve returns the node that an alias refers to, and other nodes as they are.
+// resolve follows n if it is an alias.
 func resolve(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
@@ -135,7 +136,7 @@ func resolve(n *yaml.Node) *yaml.Node {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// quoteShort shortens and quotes a text for a message, where that is necessary.
+// quoteShort truncates and, if necessary, quotes a text for an error message.
 func quoteShort(text string) string {
 	const maxRunes = 60
 	if runes := []rune(text); len(runes) > maxRunes {

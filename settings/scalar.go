@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// setScalar reads a single value: a text, a whole number, a duration, or true or false.
+// setScalar sets a string, integer, duration or bool from a YAML node.
 func setScalar(v reflect.Value, n *yaml.Node) error {
 	switch {
 	case n.Kind == yaml.SequenceNode:
@@ -36,7 +36,7 @@ func setScalar(v reflect.Value, n *yaml.Node) error {
 		v.SetBool(isOn)
 		return err
 	case string:
-		if n.ShortTag() == "!!binary" { // yaml writes texts that are not UTF-8 in this way
+		if n.ShortTag() == "!!binary" { // yaml's encoding of strings that are not UTF-8
 			decoded, err := base64.StdEncoding.DecodeString(n.Value)
 			v.SetString(string(decoded))
 			return err
@@ -78,7 +78,7 @@ func parseBool(text string) (bool, error) {
 	return false, fmt.Errorf("%s is neither true nor false; write one of them", quoteShort(text))
 }
 
-// setNumber reads a whole number in any form of YAML, such as 0x10, 1_000 and 2e9.
+// setNumber parses an integer in any YAML notation, such as 0x10, 1_000 or 2e9.
 func setNumber(v reflect.Value, text string) error {
 	digits := strings.TrimSpace(text)
 	unsigned := strings.TrimLeft(digits, "+-")
@@ -107,8 +107,8 @@ func setNumber(v reflect.Value, text string) error {
 	return nil
 }
 
-// expandExponent returns the digits of 2e9 and 256.0, because templates write large numbers in this way. It
-// does not change 1.000, because that may mean a thousand.
+// expandExponent rewrites numbers such as 2e9 and 256.0, which template engines produce, as plain
+// integers. It leaves 1.000 unchanged, because that may mean a thousand.
 func expandExponent(text string) string {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 || !strings.ContainsAny(text, "eE") && !strings.HasSuffix(text, ".0") {

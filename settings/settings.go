@@ -1,11 +1,10 @@
-// Package settings reads settings into structs: from YAML files, and from environment variables
-// that override them.
+// Package settings reads settings into structs, from YAML files and from environment variables that
+// override them.
 //
-// It accepts a value only if the value has one possible meaning for its setting. For example, a
-// duration cannot be 5, because the unit is missing, and a count cannot be 2.5. But a count can be
-// "256" in quotes, and a text can consist of digits. Unknown keys, repeated keys and values of a
-// wrong type are refused. The error has the line, the key and advice. Aliases are not expanded, so
-// reading takes a short time for any text.
+// It accepts a value only if it is unambiguous. For example, 5 is not a valid duration and 2.5 is
+// not a valid count, but "256" in quotes is a valid count. Unknown keys, repeated keys and values
+// of the wrong type are refused. Errors include the line, the key and a suggested fix. Aliases are
+// not expanded, so no input can make parsing slow.
 package settings
 
 import (
@@ -23,12 +22,12 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// MaxBytes is the largest size of settings. It is far above the size of all settings of a program
-// with a comment for each. Parsing any text of this size takes well under a second.
+// MaxBytes is the size limit of a settings file. It is far above the size of a complete, commented
+// file, and any text of this size is parsed in well under a second.
 const MaxBytes = 256 << 10
 
-// ReadFile reads a file of at most limit bytes. It does not read a longer one, and returns an error
-// with its size.
+// ReadFile is like [Read] for a file. If the file is larger than limit, the error includes its
+// size.
 func ReadFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -41,8 +40,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	return Read(file, limit)
 }
 
-// Read reads at most limit bytes, and refuses a longer text. It returns UTF-8, also if an editor
-// has saved the text in another encoding.
+// Read reads a text and converts it to UTF-8. It refuses a text longer than limit bytes.
 func Read(in io.Reader, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, int64(limit)+1))
 	if err != nil {
@@ -56,15 +54,15 @@ func Read(in io.Reader, limit int) ([]byte, error) {
 
 // Decode fills a struct from the text of a YAML file. The yaml tags of the fields are the keys.
 // Fields that are not in the text keep their values.
-func Decode(text []byte, parent any) error {
+func Decode(text []byte, target any) error {
 	root, err := parse(text)
 	if err != nil || root == nil {
 		return err
 	}
-	return fill(reflect.ValueOf(parent).Elem(), root, "")
+	return fill(reflect.ValueOf(target).Elem(), root, "")
 }
 
-// Keys returns the outermost keys of a text, so that a caller can find missing ones.
+// Keys returns the top-level keys of a YAML text, so that a caller can detect missing keys.
 func Keys(text []byte) ([]string, error) {
 	root, err := parse(text)
 	if err != nil || root == nil {
@@ -80,8 +78,8 @@ func Keys(text []byte) ([]string, error) {
 
 // Set sets one field from an environment variable. The items of a list are separated by commas, or
 // written as in YAML: [a, "b, c"].
-func Set(parent any, key, text string) error {
-	v := reflect.ValueOf(parent).Elem()
+func Set(target any, key, text string) error {
+	v := reflect.ValueOf(target).Elem()
 	for name := range strings.SplitSeq(key, ".") {
 		if v = field(v, name); !v.IsValid() {
 			return fmt.Errorf("%s is not a key", key)
@@ -111,14 +109,14 @@ func parseList(text string) (*yaml.Node, error) {
 	return list, nil
 }
 
-// Each visits the settings of a struct in the order of its fields, with their full keys.
+// Each calls visit with the full key and value of every setting in a struct, in field order.
 func Each(settings any, visit func(key string, value any)) {
 	visitSettings(reflect.ValueOf(settings), "", visit)
 }
 
 func visitSettings(v reflect.Value, prefix string, visit func(key string, value any)) {
 	for i := range v.NumField() {
-		key := prefix + keyOf(v.Type().Field(i))
+		key := prefix + yamlKey(v.Type().Field(i))
 		if v.Field(i).Kind() == reflect.Struct {
 			visitSettings(v.Field(i), key+".", visit)
 			continue
@@ -127,8 +125,8 @@ func visitSettings(v reflect.Value, prefix string, visit func(key string, value 
 	}
 }
 
-// Encode returns a text from which Decode restores the settings, if the struct has the defaults
-// before. Settings that have their defaults are left out. Both arguments have the same type.
+// Encode returns YAML for the settings that differ from defaults. Decoding it into a copy of
+// defaults restores the settings. Both arguments must have the same type.
 func Encode(settings, defaults any) ([]byte, error) {
 	defaultValues := map[string]any{}
 	Each(defaults, func(key string, value any) { defaultValues[key] = value })
@@ -173,25 +171,25 @@ func parse(text []byte) (*yaml.Node, error) {
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-func keyOf(f reflect.StructField) string {
+func yamlKey(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 	return name
 }
 
-// field returns the field with a key, or the zero Value if there is none.
+// field returns the struct field with the given YAML key, or the zero Value if there is none.
 func field(v reflect.Value, key string) reflect.Value {
 	for i := range v.Type().NumField() {
-		if keyOf(v.Type().Field(i)) == key {
+		if yamlKey(v.Type().Field(i)) == key {
 			return v.Field(i)
 		}
 	}
 	return reflect.Value{}
 }
 
-func keysOf(t reflect.Type) []string {
+func yamlKeys(t reflect.Type) []string {
 	var keys []string
 	for i := range t.NumField() {
-		keys = append(keys, keyOf(t.Field(i)))
+		keys = append(keys, yamlKey(t.Field(i)))
 	}
 	return slices.Clip(keys)
 }

@@ -168,8 +168,7 @@ func TestLongFileIsRefused(t *testing.T) {
 	}
 }
 
-// An alias can refer to a list of aliases, and each of these to another list. If they were
-// expanded, a few lines would become a billion words.
+// Expanding nested lists of aliases would turn these few lines into billions of items.
 func TestAliasesAreNotExpanded(t *testing.T) {
 	aliasText := "text: &a [x, x, x, x, x, x, x, x, x, x]\n"
 	for c := 'a'; c < 'j'; c++ {
@@ -183,7 +182,6 @@ func TestAliasesAreNotExpanded(t *testing.T) {
 	}
 }
 
-// Decode must restore the settings that Encode has written.
 func TestEncodedSettingsAreDecodedUnchanged(t *testing.T) {
 	word := rapid.OneOf(rapid.SampledFrom([]string{"", "null", "~", "true", "no", "5", "0x1", "1e3", "<<", "- a", "a: b", "#", "*a", "&a", "!b", "\xff", "[", " a ", "'", `"`, "é中文"}),
 		rapid.StringMatching(`[ -~]{0,12}`))
