@@ -1,7 +1,7 @@
 // Package await lets tests wait for a network, a process or a disk.
 //
-// A condition is usually true within a second or two, but the machine may be busy. So the deadline is
-// much later. That costs nothing if the test passes.
+// Its deadlines are very generous, because the machine may be busy. A passing test does not wait
+// any longer because of that.
 package await
 
 import (
@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// Patience is the time limit for tests that can use neither Context nor Condition, for example as the
-// deadline of a connection.
+// Patience is the longest time that a test waits. Use it directly where neither Context nor
+// Condition fits, for example as the deadline of a connection.
 const Patience = 5 * time.Minute
 
 const checkInterval = 10 * time.Millisecond
 
 var errTimeLimit = errors.New("the test has waited for too long")
 
-// Context returns the context for a call in a test that may hang. It ends some time before `go test`
-// ends the whole package, so that the test can still report what it was waiting for.
+// Context returns a context for a call that may hang. It expires shortly before the timeout of `go
+// test`, at the latest, so that the test can still report a useful error.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := withTimeLimit(t)
 	t.Cleanup(cancel)
@@ -28,7 +28,7 @@ func Context(t testing.TB) context.Context {
 }
 
 // Condition waits until the condition is true, and fails the test if that takes too long.
-func Condition(t testing.TB, what string, isTrue func() bool) {
+func Condition(t testing.TB, description string, isTrue func() bool) {
 	t.Helper()
 	ctx, cancel := withTimeLimit(t)
 	defer cancel()
@@ -38,7 +38,7 @@ func Condition(t testing.TB, what string, isTrue func() bool) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			t.Fatalf("%v: %s", context.Cause(ctx), what)
+			t.Fatalf("%v: %s", context.Cause(ctx), description)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func Condition(t testing.TB, what string, isTrue func() bool) {
 func withTimeLimit(t testing.TB) (context.Context, context.CancelFunc) {
 	end := time.Now().Add(Patience)
 	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
-		if testEnd, known := test.Deadline(); known {
+		if testEnd, hasDeadline := test.Deadline(); hasDeadline {
 			testEnd = testEnd.Add(-time.Until(testEnd) / 10)
 			if testEnd.Before(end) {
 				end = testEnd

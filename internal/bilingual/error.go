@@ -1,7 +1,7 @@
-// Package bilingual makes errors that have an English and a Chinese text.
+// Package bilingual creates errors that have both an English and a Chinese text.
 //
-// Programs, logs and scripts read English, so the Error method of an error from [Errorf] returns the
-// English text. A page or a command that shows errors to people calls [Chinese] for the Chinese text.
+// The Error method returns the English text, for programs, logs and scripts. Code that shows an
+// error to a person calls [Chinese] for the Chinese text.
 package bilingual
 
 import (
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// chineseText is an error, or an argument of one, that has a Chinese text.
+// chineseText is implemented by errors and format arguments that have a Chinese text.
 type chineseText interface{ Chinese() string }
 
 type bilingual struct {
@@ -22,10 +22,9 @@ func (e *bilingual) Chinese() string { return e.chinese }
 
 func (e *bilingual) Unwrap() error { return e.error }
 
-// Errorf returns an error with an English and a Chinese text. The English format is a format of [fmt.Errorf], so
-// it may have %w. The Chinese format gets the same arguments. It may leave some out or number them, as in %[2]s,
-// and has %v for a wrapped error. If an argument has a Chinese text itself, such as another error of this
-// package, the Chinese text is inserted.
+// Errorf is like [fmt.Errorf], but takes a Chinese format as well as the English one. Both formats
+// receive the same arguments. The Chinese format may omit trailing arguments or use indexes such as
+// %[2]s, and must use %v instead of %w. Arguments that have a Chinese text appear with that text.
 func Errorf(chinese, english string, args ...any) error {
 	return &bilingual{fmt.Errorf(english, args...), formatChinese(chinese, args)}
 }
@@ -44,7 +43,7 @@ func formatChinese(format string, args []any) string {
 			chineseArgs[i] = text
 		}
 	}
-	if !strings.Contains(format, "%[") { // otherwise package fmt would report the arguments left out
+	if !strings.Contains(format, "%[") { // drop unused arguments, or fmt would report them
 		chineseArgs = chineseArgs[:strings.Count(format, "%")-2*strings.Count(format, "%%")]
 	}
 	return fmt.Sprintf(format, chineseArgs...)
@@ -53,8 +52,8 @@ func formatChinese(format string, args []any) string {
 // Chinese returns the Chinese text of an error, or of the errors that it wraps. It is empty if there
 // is none.
 func Chinese(err error) string {
-	if own, hasChinese := err.(chineseText); hasChinese {
-		if text := own.Chinese(); text != "" {
+	if translated, hasChinese := err.(chineseText); hasChinese {
+		if text := translated.Chinese(); text != "" {
 			return text
 		}
 	}
@@ -62,13 +61,13 @@ func Chinese(err error) string {
 	case interface{ Unwrap() error }:
 		return Chinese(outer.Unwrap())
 	case interface{ Unwrap() []error }:
-		var all []string
+		var texts []string
 		for _, inner := range outer.Unwrap() {
-			if text := Chinese(inner); text != "" && !slices.Contains(all, text) {
-				all = append(all, text)
+			if text := Chinese(inner); text != "" && !slices.Contains(texts, text) {
+				texts = append(texts, text)
 			}
 		}
-		return strings.Join(all, "；")
+		return strings.Join(texts, "；")
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ func TestErrorHasBothLanguages(t *testing.T) {
 		{io.EOF, "EOF", ""},
 	} {
 		if c.err.Error() != c.english || Chinese(c.err) != c.chinese {
-			t.Errorf("%q and %q, want %q and %q", c.err, Chinese(c.err), c.english, c.chinese)
+			t.Errorf("got %q and %q, want %q and %q", c.err, Chinese(c.err), c.english, c.chinese)
 		}
 	}
 	if Chinese(nil) != "" {
@@ -44,9 +44,9 @@ func TestErrorHasBothLanguages(t *testing.T) {
 func TestWrappedErrorIsFound(t *testing.T) {
 	outer := Errorf("无法保存：%v", "save: %w", Errorf("第 %d 行：%v", "line %d: %w", 3, errors.Join(errSentinel, io.EOF)))
 	if !errors.Is(outer, errSentinel) || !errors.Is(outer, io.EOF) || errors.Is(outer, io.ErrNoProgress) {
-		t.Error("errors.Is does not find what is wrapped")
+		t.Error("errors.Is does not find the wrapped errors")
 	}
 	if found, isFound := errors.AsType[*bilingual](fmt.Errorf("x: %w", errSentinel)); !isFound || found != errSentinel {
-		t.Error("errors.As does not find what is wrapped")
+		t.Error("errors.As does not find the wrapped error")
 	}
 }

@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// UnusualAmount reports whether an amount was unusual for its payer. Payments is the number of his earlier
-// payments, and excess is how far the amount was above their mean, in hundredths of their standard deviation.
-// The rule unusual-amount of the starter set has the same limits.
+// UnusualAmount reports whether an amount was unusual for its payer. payments is the number of the
+// payer's earlier payments. excess is the amount's distance above their mean, in hundredths of a
+// standard deviation. The thresholds match the built-in rule "unusual-amount".
 func UnusualAmount(payments, excess int64) bool { return payments >= 10 && excess > 400 }
 
 var factNames = regexp.MustCompile(`[a-z_]+\.[a-z_0-9]+`)
 
-// IsAmountRule reports whether a rule is about the amount of a payment, and reads nothing about the payee. If such a rule
-// stops a payment, the amount was unusual, whatever is known of the place. When is the rule's expression.
+// IsAmountRule reports whether the rule condition when depends on the amount and reads only data
+// about the payment and the payer. If such a rule stops a payment, the cause is the amount and not
+// the shop or terminal.
 func IsAmountRule(when string) bool {
 	readsAmount := false
 	for _, name := range factNames.FindAllString(when, -1) {

@@ -1,7 +1,9 @@
-// Package blame decides what an institution reports about a terminal or a shop where its customers' cards were
-// misused. Either the place is to blame, or the cards were stolen elsewhere.
+// Package blame decides what an institution should report about a place (a terminal or shop) where
+// its customers' cards were misused. Either the place is to blame, or the cards were stolen
+// elsewhere.
 //
-// It needs only the institution's own answers and outcomes, and the listings of the place.
+// The decision uses only the institution's own payment records and the existing reports about the
+// place.
 package blame
 
 import (
@@ -12,10 +14,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PlaceCode is the risk type of a place where many counterfeit cards are used without the merchant's will.
+// PlaceCode is the risk type for a place where many counterfeit cards are used without the
+// merchant's consent.
 const PlaceCode uint16 = 44
 
-// Window is the longest time between a fraud and another payment with the same card that is compared with it, in
+// Window is how far before and after a fraud the card's other payments are considered, in
 // milliseconds.
 const Window = int64(14 * 24 * time.Hour / time.Millisecond)
 
@@ -24,14 +27,14 @@ type Fraud struct {
 	At int64 // time of the payment, in Unix milliseconds
 	// HasUnusualAmount is set if the amount was unusual for the payer; see [UnusualAmount] and [IsAmountRule].
 	HasUnusualAmount bool
-	// OtherFrauds has the times of the payer's other frauds and unusual amounts, at other places. Payments that proved
-	// good are not among them.
+	// OtherFrauds contains the times of the payer's frauds and unusual amounts at other places. It
+	// excludes payments that turned out to be legitimate.
 	OtherFrauds []int64
-	// LacksAnswers is set if the institution does not have all answers to the payer's payments within [Window] any more.
+	// LacksAnswers is set if some records of the payer's payments within [Window] have been deleted.
 	LacksAnswers bool
 }
 
-// Finding has the content of the report about the place, and its reason.
+// Finding is the content of a report about a place, with the reason for it.
 type Finding struct {
 	Reason Reason
 	// Code is the risk type. It is zero if all amounts were unusual, because such frauds say nothing about the place.
@@ -41,13 +44,14 @@ type Finding struct {
 	From, To int64
 }
 
-// Find decides what to report about a place with at least one fraud. IsReportedByOthers is set if
-// another institution reports that cards are misused there; see [IsPlaceCode]. A case about a place
-// ends after caseLife milliseconds, or never if that is zero. Only a later fraud begins another
-// case.
+// Find decides what to report about a place. frauds must not be empty. isReportedByOthers is set if
+// another institution has reported card misuse there; see [IsPlaceCode].
 //
-// The result may change when more is known about the same cards. So call Find again for a place
-// that was reported.
+// Frauds at one place are grouped into a case, which ends caseLife milliseconds after its first
+// fraud. A later fraud starts a new case. If caseLife is zero, cases never end.
+//
+// The result may change as more becomes known about the cards, so call Find again for places
+// already reported.
 func Find(frauds []Fraud, isReportedByOthers bool, caseLife int64) Finding {
 	frauds = slices.SortedFunc(slices.Values(frauds), func(a, b Fraud) int { return cmp.Compare(a.At, b.At) })
 	newest := frauds[len(frauds)-1].At
@@ -79,11 +83,11 @@ func Find(frauds []Fraud, isReportedByOthers bool, caseLife int64) Finding {
 
 // reason decides from one fraud whether the card or the place is to blame.
 func (f *Fraud) reason(isReportedByOthers bool) Reason {
-	elsewhere := slices.ContainsFunc(f.OtherFrauds, func(at int64) bool { return max(at-f.At, f.At-at) < Window })
+	isMisusedElsewhere := slices.ContainsFunc(f.OtherFrauds, func(at int64) bool { return max(at-f.At, f.At-at) < Window })
 	switch {
 	case f.HasUnusualAmount:
 		return AmountUnusual
-	case elsewhere && !isReportedByOthers:
+	case isMisusedElsewhere && !isReportedByOthers:
 		return MisusedElsewhere
 	case isReportedByOthers:
 		return ReportedByOthers
@@ -93,8 +97,8 @@ func (f *Fraud) reason(isReportedByOthers bool) Reason {
 	return MisusedOnlyHere
 }
 
-// CaseLife returns the time after which a case about a place ends under a policy, in milliseconds. It is zero if such
-// cases do not end.
+// CaseLife returns how long a case about a place lasts under the policy, in milliseconds. Zero
+// means for ever.
 func CaseLife(p *risk.Policy) int64 {
 	for _, c := range p.Cases {
 		if c.Code == PlaceCode {
@@ -104,6 +108,6 @@ func CaseLife(p *risk.Policy) int64 {
 	return 0
 }
 
-// IsPlaceCode reports whether a risk type says that cards are copied at a place, or that copied cards are used
-// there.
+// IsPlaceCode reports whether a risk type means that cards are copied at a place, or that copied
+// cards are used there.
 func IsPlaceCode(code uint16) bool { return code == 6 || code == 7 || code == 28 || code == PlaceCode }

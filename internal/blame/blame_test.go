@@ -11,7 +11,7 @@ import (
 
 const day = int64(24 * time.Hour / time.Millisecond)
 
-func timesOf(days ...int64) (times []int64) {
+func daysToMillis(days ...int64) (times []int64) {
 	for _, d := range days {
 		times = append(times, 1_767_225_600_000+d*day)
 	}
@@ -20,7 +20,7 @@ func timesOf(days ...int64) (times []int64) {
 
 func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 	fraudOn := func(d int64, elsewhere ...int64) Fraud {
-		return Fraud{At: timesOf(d)[0], OtherFrauds: timesOf(elsewhere...)}
+		return Fraud{At: daysToMillis(d)[0], OtherFrauds: daysToMillis(elsewhere...)}
 	}
 	unusualFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasUnusualAmount = true; return f }
 	incompleteFraudOn := func(d int64) Fraud { f := fraudOn(d); f.LacksAnswers = true; return f }
@@ -32,7 +32,7 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		tier               risk.Tier
 		from, to           int64
 	}{
-		"one fraud, and nothing against the card":                     {[]Fraud{fraudOn(1)}, false, MisusedOnlyHere, 44, 2, 1, 1},
+		"one fraud with an otherwise clean card":                      {[]Fraud{fraudOn(1)}, false, MisusedOnlyHere, 44, 2, 1, 1},
 		"several frauds, not in order":                                {[]Fraud{fraudOn(9), fraudOn(2), fraudOn(5)}, false, MisusedOnlyHere, 44, 2, 2, 9},
 		"an unusual amount":                                           {[]Fraud{unusualFraudOn(1)}, false, AmountUnusual, 0, 0, 1, 1},
 		"an unusual amount at a reported place":                       {[]Fraud{unusualFraudOn(1)}, true, AmountUnusual, 0, 0, 1, 1},
@@ -46,13 +46,13 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		"a stolen card after the case has ended":                      {[]Fraud{fraudOn(1), fraudOn(31, 30)}, false, MisusedElsewhere, 44, 0, 31, 31},
 		"an unusual amount after a card that was stolen":              {[]Fraud{fraudOn(1, 2), unusualFraudOn(5)}, false, MisusedElsewhere, 44, 0, 1, 1},
 	} {
-		want := Finding{c.reason, c.code, c.tier, timesOf(c.from)[0], timesOf(c.to)[0]}
+		want := Finding{c.reason, c.code, c.tier, daysToMillis(c.from)[0], daysToMillis(c.to)[0]}
 		if got := Find(c.frauds, c.isReportedByOthers, 28*day); got != want {
-			t.Errorf("%s: %+v, want %+v", name, got, want)
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
 		}
 	}
-	if got := Find([]Fraud{fraudOn(1), fraudOn(90)}, false, 0); got.From != timesOf(1)[0] {
-		t.Errorf("a case that does not end begins with the first fraud, and not on %s", time.UnixMilli(got.From))
+	if got := Find([]Fraud{fraudOn(1), fraudOn(90)}, false, 0); got.From != daysToMillis(1)[0] {
+		t.Errorf("a case without a time limit begins on %s, want the day of the first fraud", time.UnixMilli(got.From))
 	}
 }
 
@@ -64,7 +64,7 @@ func TestEachReasonHasTextsInBothLanguages(t *testing.T) {
 	}
 }
 
-// The test has the starter rules that blame the card, and not the place, if they stop a payment at a terminal.
+// If a built-in rule about the amount stops a payment, the card is to blame and not the terminal.
 func TestIsAmountRuleForTheStarterRules(t *testing.T) {
 	set, err := rules.Parse(industry.Source)
 	if err != nil {
@@ -77,7 +77,7 @@ func TestIsAmountRuleForTheStarterRules(t *testing.T) {
 	for rule, want := range map[string]bool{"unusual-amount": true, "night-large": true, "cross-border-large": true,
 		"payee-cash-out": false, "ecny-large-listed": false, "payee-corroborated": false, "betting-category": false} {
 		if got, exists := isAmountRule[rule]; !exists || got != want {
-			t.Errorf("%s: %v, in the set %v", rule, got, exists)
+			t.Errorf("IsAmountRule of rule %s = %v (the rule exists: %v)", rule, got, exists)
 		}
 	}
 	if IsAmountRule("terminal.count_1h > 50 && payment.amount < 100") {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// End says how a payment ended, as far as the institution knows.
+// End is the outcome of a payment, as far as the institution knows.
 type End uint8
 
 const (
@@ -14,49 +14,51 @@ const (
 	EndedAsFraud
 )
 
-// StoppedPayment is a payment at a reported place. It was stopped because of the reports.
+// StoppedPayment is a payment that was stopped because its shop or terminal had been reported for
+// fraud.
 type StoppedPayment struct {
 	At    int64  // time of the payment, in Unix milliseconds
 	Payer string // identifies the payer
-	// Usual is set if the amount speaks for the payer himself; see [IsUsualAmount].
+	// Usual is set if the amount is typical of the payer; see [IsUsualAmount].
 	Usual bool
 	End   End
 }
 
-// IsUsualAmount reports whether an amount is one that the holder of a card would pay. Payments is the number of
-// his earlier payments, and mean is their mean amount. So a thief who pays one yuan with stolen cards does not
-// make a place look clean.
+// IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
+// and mean are the number and the mean amount of the cardholder's earlier payments. The test stops
+// a thief from making a place look clean with tiny payments on stolen cards.
 func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 && 2*amount >= mean }
 
-// IsClean reports whether payments at a place end well again, as far as one institution sees it. The payments are
-// those of its own customers. Newest is the time of the last fraud that any institution has reported there.
+// IsClean reports whether a reported place appears to be free of fraud again, judging by the
+// payments of one institution's customers. lastFraudAt is the time of the latest fraud that any
+// institution reported there.
 //
-// One payment that ended well is enough if all payments up to the last fraud were frauds. If every second one was,
-// it takes two, and so on. Each payer counts once.
-func IsClean(payments []StoppedPayment, newest int64) bool {
-	before, frauds, payers := 1, 1, map[string]bool{}
+// The lower the fraud rate was until then, the more good payments are needed: one if every payment
+// was a fraud, two if every second one was, and so on. Each payer counts once.
+func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
+	earlierPayments, frauds, goodPayers := 1, 1, map[string]bool{}
 	for _, p := range payments {
 		switch {
-		case p.At <= newest:
-			before++
+		case p.At <= lastFraudAt:
+			earlierPayments++
 			if p.End == EndedAsFraud {
 				frauds++
 			}
 		case p.End == EndedAsFraud:
-			return false // it will be reported
+			return false // a new fraud that is not reported yet
 		case p.End == EndedWell && p.Usual:
-			payers[p.Payer] = true
+			goodPayers[p.Payer] = true
 		}
 	}
-	return len(payers)*frauds >= before
+	return len(goodPayers)*frauds >= earlierPayments
 }
 
-// minFrauds is the number of frauds from which [DisputeTime] is reliable.
+// minFrauds is the minimum number of frauds for a reliable [DisputeTime].
 const minFrauds = 10
 
-// DisputeTime returns the time within which an institution learns of nine tenths of its frauds. Delays has the time
-// from each fraud to the moment when the institution knew of it. Known is false if there are too few frauds.
-func DisputeTime(delays []time.Duration) (within time.Duration, known bool) {
+// DisputeTime returns the 90th percentile of delays. Each delay is the time from a fraud until the
+// institution learned of it. ok is false if there are too few delays.
+func DisputeTime(delays []time.Duration) (within time.Duration, ok bool) {
 	if len(delays) < minFrauds {
 		return 0, false
 	}

@@ -2,16 +2,17 @@ package blame
 
 import "github.com/risknet/risknet/risk"
 
-// Reason says why the card or the place is to blame.
+// Reason explains why a fraud is blamed on the card or on the place (the shop or terminal).
 type Reason uint8
 
 const (
-	// AmountUnusual blames the card: somebody pays more with it than its holder.
+	// AmountUnusual blames the card: the amount was far above the cardholder's usual amounts.
 	AmountUnusual Reason = iota
-	// MisusedElsewhere blames the card: it had a fraud or an unusual amount at another place, too, and no other
-	// institution reports this place.
+	// MisusedElsewhere blames the card: it was also misused at another place, and no other
+	// institution has reported this place.
 	MisusedElsewhere
-	// AnswersMissing blames the place, but some answers about the card's other payments are not kept any more.
+	// AnswersMissing blames the place, with less certainty, because some records of the card's other
+	// payments have been deleted.
 	AnswersMissing
 	// MisusedOnlyHere blames the place: the card had no fraud and no unusual amount at another place.
 	MisusedOnlyHere
@@ -19,7 +20,8 @@ const (
 	ReportedByOthers
 )
 
-// tier returns the standard of proof of a report with this reason.
+// tier returns the strength of the evidence for a report with this reason, from 0 (suspicion) to 2
+// (established).
 func (r Reason) tier() risk.Tier {
 	switch r {
 	case MisusedOnlyHere, ReportedByOthers:

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func read(t *testing.T, path string) string {
+func readFile(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -28,13 +28,13 @@ func TestCrashLeavesOldOrNewFile(t *testing.T) {
 		TempSuffix: ".next",
 		OnWritten: func() {
 			written = true
-			if old, next := read(t, path), read(t, path+".next"); old != "old" || next != "new" {
+			if old, next := readFile(t, path), readFile(t, path+".next"); old != "old" || next != "new" {
 				t.Errorf("before the rename the file is %q and the next one %q", old, next)
 			}
 		},
 		OnRenamed: func() {
 			renamed = true
-			if got := read(t, path); got != "new" {
+			if got := readFile(t, path); got != "new" {
 				t.Errorf("after the rename the file is %q", got)
 			}
 		},
@@ -42,24 +42,24 @@ func TestCrashLeavesOldOrNewFile(t *testing.T) {
 	if err != nil || !written || !renamed {
 		t.Errorf("%v; called: written %t, renamed %t", err, written, renamed)
 	}
-	if left, _ := filepath.Glob(path + ".*"); len(left) > 0 {
-		t.Errorf("%q is left", left)
+	if leftovers, _ := filepath.Glob(path + ".*"); len(leftovers) > 0 {
+		t.Errorf("temporary files remain: %q", leftovers)
 	}
 }
 
 func TestFileModeIsPrivateByDefault(t *testing.T) {
 	dir := t.TempDir()
 	for mode, expectedMode := range map[os.FileMode]os.FileMode{0: 0o600, 0o644: 0o644} {
-		path, other := filepath.Join(dir, "replaced"), filepath.Join(dir, "other")
-		if err := errors.Join((Replacement{Mode: mode}).Write(path, nil), os.WriteFile(other, nil, expectedMode)); err != nil {
+		path, referencePath := filepath.Join(dir, "replaced"), filepath.Join(dir, "other")
+		if err := errors.Join((Replacement{Mode: mode}).Write(path, nil), os.WriteFile(referencePath, nil, expectedMode)); err != nil {
 			t.Fatal(err)
 		}
 		got, _ := os.Stat(path)
-		want, _ := os.Stat(other)
+		want, _ := os.Stat(referencePath)
 		if got.Mode() != want.Mode() {
-			t.Errorf("with %o the file has %s, not %s", mode, got.Mode(), want.Mode())
+			t.Errorf("Mode %o: got %s, want %s", mode, got.Mode(), want.Mode())
 		}
-		os.Remove(other)
+		os.Remove(referencePath)
 	}
 }
 
@@ -72,12 +72,12 @@ func TestOnlyOneProcessHasLock(t *testing.T) {
 		}
 		start := time.Now()
 		if _, err := Lock(dir, 2*time.Second); !errors.Is(err, ErrLocked) || time.Since(start) < 2*time.Second {
-			t.Errorf("a second lock ends with %v after %s", err, time.Since(start))
+			t.Errorf("second Lock returned %v after %s, want ErrLocked after 2s", err, time.Since(start))
 		}
 		time.AfterFunc(time.Second, func() { lock.Close() })
 		next, err := Lock(dir, 2*time.Second)
 		if err != nil {
-			t.Fatalf("a lock that was freed meanwhile: %v", err)
+			t.Fatalf("Lock failed although the lock was released in time: %v", err)
 		}
 		next.Close()
 	})

@@ -10,21 +10,20 @@ import (
 	"time"
 )
 
-// ErrLocked is the error of the operating system if another process has the lock.
+// ErrLocked is returned if another process holds the lock.
 var ErrLocked error = syscall.EWOULDBLOCK
 
-// retryInterval is the time after which Lock tries again.
 const retryInterval = 20 * time.Millisecond
 
-// Lock locks a directory against other processes, with a lock on the file "lock" in it. The system
-// releases the lock when the file is closed or the process ends, even after a crash. If another
-// process has the lock, Lock waits up to patience and then returns [ErrLocked].
-func Lock(dir string, patience time.Duration) (*os.File, error) {
+// Lock takes an exclusive lock on the file "lock" in dir. The system releases the lock when the
+// returned file is closed or the process exits. If another process holds the lock, Lock waits up to
+// timeout and then returns [ErrLocked].
+func Lock(dir string, timeout time.Duration) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(patience); ; time.Sleep(retryInterval) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(retryInterval) {
 		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if !errors.Is(err, ErrLocked) || !time.Now().Before(deadline) {
 			break

@@ -1,5 +1,5 @@
-// Package durable replaces files so that after a crash a file has either the old content or the new
-// content, never a part of it. It also locks a data directory for one process.
+// Package durable replaces files atomically: after a crash, a file has either the old or the new
+// content. It can also lock a data directory for one process.
 package durable
 
 import (
@@ -10,7 +10,7 @@ import (
 	"runtime"
 )
 
-// Replacement has the options for replacing a file. The zero value fits most files.
+// Replacement holds the options for replacing a file. The zero value suits most files.
 type Replacement struct {
 	// Mode is the mode of the file; 0 means 0600.
 	Mode os.FileMode
@@ -18,18 +18,18 @@ type Replacement struct {
 	// the temporary file may remain, and the next replacement overwrites it.
 	TempSuffix string
 
-	// OnWritten is called when the new content is on disk in the temporary file. After a crash at this
-	// point the file has the old content. Use it for crash points of package fault.
+	// OnWritten is called after the temporary file has been synced. A crash at this point leaves the
+	// old content. Tests use it to inject crashes.
 	OnWritten func()
-	// OnRenamed is called when the temporary file is renamed and the directory is not synced yet. After
-	// a crash at this point the file has either the old or the new content.
+	// OnRenamed is called after the rename and before the directory is synced. A crash at this point
+	// leaves either the old or the new content.
 	OnRenamed func()
 }
 
-// ReplaceFile replaces a file that only its owner may read.
+// ReplaceFile atomically replaces or creates a file with mode 0600.
 func ReplaceFile(path string, data []byte) error { return Replacement{}.Write(path, data) }
 
-// Write replaces a file, or makes it. When it returns nil, the new content is on disk.
+// Write replaces or creates a file. If it returns nil, the new content is on disk.
 func (r Replacement) Write(path string, data []byte) error {
 	temp := path + cmp.Or(r.TempSuffix, ".new")
 	if err := writeSynced(temp, data, cmp.Or(r.Mode, 0o600)); err != nil {
@@ -67,7 +67,7 @@ func writeSynced(path string, data []byte, mode os.FileMode) error {
 // missing after a power failure, although its content was synced.
 func SyncDir(path string) error {
 	if runtime.GOOS == "windows" {
-		return nil // Windows logs changes of names, and cannot sync a directory
+		return nil // Windows cannot sync a directory, but journals renames
 	}
 	dir, err := os.Open(path)
 	if err != nil {

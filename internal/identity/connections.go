@@ -10,9 +10,8 @@ import (
 	"sync"
 )
 
-// Fingerprint identifies a certificate by its key: it is the SHA-256 of the SubjectPublicKeyInfo. So
-// the revocation of one certificate covers all certificates for the same key, and another certificate
-// does not help the thief of a key.
+// Fingerprint is the SHA-256 of a certificate's SubjectPublicKeyInfo. Because it identifies the
+// key, revoking one certificate revokes all certificates for that key.
 type Fingerprint [sha256.Size]byte
 
 // FingerprintOf returns the fingerprint of a certificate.
@@ -20,34 +19,32 @@ func FingerprintOf(cert *x509.Certificate) Fingerprint {
 	return sha256.Sum256(cert.RawSubjectPublicKeyInfo)
 }
 
-// errRevoked is the error of each handshake with a revoked certificate.
 var errRevoked = errors.New("certificate: was revoked by the hub; have a new one issued")
 
-// connRegistry has the open connections whose handshake has succeeded, with the certificate at the
-// other end. It also has the certificates that the network has revoked.
+// connRegistry tracks the authenticated open connections with their peer certificates, so that
+// revoking a certificate can close its connections.
 type connRegistry struct {
 	mu       sync.Mutex
-	limit    int // inbound connections that one certificate may have open; 0 for any number
+	limit    int // inbound connections per certificate; 0 means no limit
 	revoked  map[Fingerprint]bool
-	programs *programs
+	programs *programCAs
 	open     map[*trackedConn]bool
 	inbound  map[Fingerprint]int
 }
 
-// trackedConn is a connection that a listener has accepted or this node has made. It enters the
-// registry during its handshake, and leaves it when it is closed.
+// trackedConn is an inbound or outbound connection. It enters the registry during its handshake and
+// leaves when it is closed.
 type trackedConn struct {
 	net.Conn
 	registry *connRegistry
 	release  func() // called once when the connection is closed; may be nil
 	inbound  bool
 
-	fingerprint        Fingerprint // the registry's lock guards these four fields
+	fingerprint        Fingerprint // registry.mu guards these four fields
 	chains             [][]*x509.Certificate
 	registered, closed bool
 }
 
-// trackAccepted returns a tracked connection for one that a listener has accepted.
 func (r *connRegistry) trackAccepted(conn net.Conn, release func()) *trackedConn {
 	return &trackedConn{Conn: conn, registry: r, release: release, inbound: true}
 }
@@ -56,10 +53,12 @@ func (r *connRegistry) trackDialled(conn net.Conn) net.Conn {
 	return &trackedConn{Conn: conn, registry: r}
 }
 
-// register adds a connection to the registry, with the certificate at its other end. It returns an
-// error if the certificate was revoked, is no longer admitted, or has too many connections open here.
-// Chains are set only if a CA of this institution has issued the certificate. Check and entry are one
-// step, so that a revocation finds every connection either here or in [connRegistry.closeRefused].
+// register adds a connection to the registry. It returns an error if the peer certificate is
+// revoked, is no longer trusted, or has too many open connections. chains is non-nil only if the
+// institution's own CA issued the certificate.
+//
+// Validation and registration happen under one lock, so a concurrent revocation cannot miss the
+// connection.
 func (r *connRegistry) register(conn net.Conn, cert *x509.Certificate, chains [][]*x509.Certificate) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -72,7 +71,7 @@ func (r *connRegistry) register(conn net.Conn, cert *x509.Certificate, chains []
 	}
 	c, tracked := conn.(*trackedConn)
 	if !tracked || c.closed {
-		return nil // nothing to register; Close cleans up the rest
+		return nil // there is no open connection to track
 	}
 	if r.open == nil {
 		r.open, r.inbound = map[*trackedConn]bool{}, map[Fingerprint]int{}
@@ -88,7 +87,7 @@ func (r *connRegistry) register(conn net.Conn, cert *x509.Certificate, chains []
 	return nil
 }
 
-// isUnidentified reports whether a connection is open and has shown no certificate yet.
+// isUnidentified reports whether a connection is open and has not presented a certificate yet.
 func (r *connRegistry) isUnidentified(c *trackedConn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,8 +101,7 @@ func (r *connRegistry) checkRevoked(fingerprint Fingerprint) error {
 	return nil
 }
 
-// checkLimit returns an error if a certificate has too many connections, so that one caller cannot use
-// up all of them.
+// checkLimit keeps one caller from using up all connections.
 func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 	if r.limit > 0 && r.inbound[fingerprint] >= r.limit {
 		return fmt.Errorf("certificate: has %d connections open here, as many as one may have; close some, or see limits.connections_each", r.limit)
@@ -111,7 +109,7 @@ func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 	return nil
 }
 
-// Close ends the connection; the first call removes it from the registry.
+// Close closes the connection and removes it from the registry.
 func (c *trackedConn) Close() error {
 	c.registry.mu.Lock()
 	isFirst := !c.closed
@@ -140,14 +138,14 @@ func (r *connRegistry) revoke(set map[Fingerprint]bool) int {
 	return r.closeRefused(func(c *trackedConn) bool { return set[c.fingerprint] }, func() { r.revoked = set })
 }
 
-// usePrograms replaces the CAs of the institution's programs, and closes connections of programs that the new
-// CAs do not admit.
-func (r *connRegistry) usePrograms(next *programs) int {
+// setProgramCAs replaces the CAs that the institution uses for its client programs. It closes the
+// connections that the new CAs do not admit, and returns their number.
+func (r *connRegistry) setProgramCAs(next *programCAs) int {
 	return r.closeRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
 }
 
-// closeRefused calls change, closes the open connections for which isRefused then returns true, and returns
-// their number.
+// closeRefused calls change under the lock, then closes the connections for which isRefused is
+// true. It returns the number of closed connections.
 func (r *connRegistry) closeRefused(isRefused func(*trackedConn) bool, change func()) int {
 	r.mu.Lock()
 	change()

@@ -19,82 +19,81 @@ func revokedSet(certs ...*x509.Certificate) map[Fingerprint]bool {
 	return set
 }
 
-// requireClosed fails unless the connection is closed.
 func requireClosed(t *testing.T, conn net.Conn) {
 	t.Helper()
-	if err := isOpen(conn); err == nil {
+	if err := ping(conn); err == nil {
 		t.Error("a connection of a revoked certificate is still open")
 	}
 }
 
 func TestRevokedCertificateIsRefused(t *testing.T) {
-	n := newNetwork(t)
-	server, client, other := n.credentials("n2"), n.credentials("n1"), n.credentials("n3")
-	e := newEcho(t, server)
-	openConn, _, cert := e.mustDial(client)
-	otherConn, _, _ := e.mustDial(other)
+	testNet := newNetwork(t)
+	server, client, other := testNet.credentials("n2"), testNet.credentials("n1"), testNet.credentials("n3")
+	echoServer := newEcho(t, server)
+	openConn, _, cert := echoServer.mustDial(client)
+	otherConn, _, _ := echoServer.mustDial(other)
 	if count := server.Revoke(revokedSet(cert)); count != 1 {
-		t.Errorf("%d connections were ended, want 1", count)
+		t.Errorf("%d connections were closed, want 1", count)
 	}
 	requireClosed(t, openConn)
-	if err := isOpen(otherConn); err != nil {
+	if err := ping(otherConn); err != nil {
 		t.Errorf("the connection of another certificate was closed: %v", err)
 	}
-	if _, err := e.dial(client); err == nil {
+	if _, err := echoServer.dial(client); err == nil {
 		t.Error("a revoked certificate was accepted")
 	}
-	n.renew(client, n.ca, client.Identity, time.Now())
+	testNet.renew(client, testNet.ca, client.Identity, time.Now())
 	reload(t, client)
-	e.mustDial(client)
+	echoServer.mustDial(client)
 }
 
 func TestDialRefusesRevokedCertificate(t *testing.T) {
-	n := newNetwork(t)
-	server, client := n.credentials("n2"), n.credentials("n1")
-	e := newEcho(t, server)
-	openConn, serverCert, _ := e.mustDial(client)
+	testNet := newNetwork(t)
+	server, client := testNet.credentials("n2"), testNet.credentials("n1")
+	echoServer := newEcho(t, server)
+	openConn, serverCert, _ := echoServer.mustDial(client)
 	if count := client.Revoke(revokedSet(serverCert)); count != 1 {
-		t.Errorf("%d connections were ended, want 1", count)
+		t.Errorf("%d connections were closed, want 1", count)
 	}
 	requireClosed(t, openConn)
-	if _, err := e.dial(client); !errors.Is(err, errRevoked) {
-		t.Errorf("a revoked certificate answered: %v", err)
+	if _, err := echoServer.dial(client); !errors.Is(err, errRevoked) {
+		t.Errorf("dialling a server with a revoked certificate: got %v, want errRevoked", err)
 	}
 }
 
 // A connection that is closed during its handshake must not stay in the registry.
 func TestClosedConnectionLeavesRegistry(t *testing.T) {
-	n := newNetwork(t)
+	testNet := newNetwork(t)
 	r := &connRegistry{limit: 1}
 	a, b := net.Pipe()
 	defer b.Close()
 	released := 0
 	conn := r.trackAccepted(a, func() { released++ })
 	_ = conn.Close()
-	if err := r.register(conn, n.credentials("n1").Leaf(), nil); err != nil || len(r.open) != 0 || len(r.inbound) != 0 {
+	if err := r.register(conn, testNet.credentials("n1").Leaf(), nil); err != nil || len(r.open) != 0 || len(r.inbound) != 0 {
 		t.Errorf("a closed connection was registered: %v, %d open, %d inbound", err, len(r.open), len(r.inbound))
 	}
 	_ = conn.Close()
 	if released != 1 {
-		t.Errorf("the place of the connection was released %d times, want 1", released)
+		t.Errorf("the connection's slot was released %d times, want 1", released)
 	}
 }
 
 func TestConnectionsOfOneCertificateAreLimited(t *testing.T) {
-	n := newNetwork(t)
-	server, busyClient, other := n.credentials("n2"), n.credentials("n1"), n.credentials("n3")
+	testNet := newNetwork(t)
+	server, busyClient, other := testNet.credentials("n2"), testNet.credentials("n1"), testNet.credentials("n3")
 	server.LimitConnections(3)
-	e := newEcho(t, server)
-	first, _, _ := e.mustDial(busyClient)
-	e.mustDial(busyClient)
-	e.mustDial(busyClient)
-	if _, err := e.dial(busyClient); err == nil {
-		t.Error("a caller has more connections than one may have")
+	echoServer := newEcho(t, server)
+	first, _, _ := echoServer.mustDial(busyClient)
+	echoServer.mustDial(busyClient)
+	echoServer.mustDial(busyClient)
+	if _, err := echoServer.dial(busyClient); err == nil {
+		t.Error("a connection above the limit per certificate was accepted")
 	}
-	e.mustDial(other)
+	echoServer.mustDial(other)
 	_ = first.Close()
-	await.Condition(t, "the place of a connection that has ended is free", func() bool {
-		_, err := e.dial(busyClient)
+	await.Condition(t, "the slot of the closed connection is free", func() bool {
+		_, err := echoServer.dial(busyClient)
 		return err == nil
 	})
 }

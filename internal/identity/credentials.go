@@ -9,13 +9,13 @@ import (
 	"sync/atomic"
 )
 
-// Listener names a listener of a node in errors.
+// Listener is the name of one of a node's listeners, as shown in errors.
 type Listener string
 
 // Credentials are a node's certificate and key, and the CAs for the certificates of its peers. The
 // files may be replaced while the node runs: see [Credentials.Reload].
 type Credentials struct {
-	Identity Identity // of the first certificate, and of all later ones
+	Identity Identity // stays the same when the certificate is replaced
 
 	files   Files
 	roles   func(Listener) []string
@@ -23,71 +23,72 @@ type Credentials struct {
 	hosts   atomic.Pointer[[]string] // hosts at which other nodes reach this one; nil if unknown
 	conns   connRegistry
 
-	// ReloadError is the reason why replaced files are not used; nil if they are in use.
+	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
-	// RefusalError names the nodes that refuse this node's certificate, or whose certificate this node refuses; nil if
-	// there is none.
+	// RefusalError describes the peers with which certificate verification fails in either direction,
+	// or is nil.
 	RefusalError atomic.Pointer[error]
 }
 
-// Load reads a node's files. The function returns the roles that may connect to a listener.
+// Load reads a node's TLS files. roles returns the roles that may connect to a listener.
 func Load(files Files, roles func(Listener) []string) (*Credentials, error) {
 	files.Prefix = "tls."
 	c := &Credentials{files: files, roles: roles}
-	b, err := c.files.Read()
+	bundle, err := c.files.Read()
 	if err != nil {
 		return nil, err
 	}
-	if c.Identity, err = FromCertificate(b.Certificate.Leaf); err != nil {
+	if c.Identity, err = FromCertificate(bundle.Certificate.Leaf); err != nil {
 		return nil, err
 	}
-	c.current.Store(b)
-	c.conns.usePrograms(b.programs)
+	c.current.Store(bundle)
+	c.conns.setProgramCAs(bundle.programs)
 	return c, nil
 }
 
-// ServerTLS returns the TLS settings of a listener. It demands a certificate from this network, or
-// from the CA of this institution's programs, with a role that may use the listener.
+// ServerTLS returns the TLS configuration for a listener. A client must present a certificate with
+// a role that may use the listener. The issuer must be the network's CA, or the CA that this
+// institution uses for its own client programs.
 //
-// Each handshake uses the files that were read last. Sessions are not resumed, because a resumed
-// session would skip the check of the certificate against the current CAs.
+// Each handshake uses the most recently loaded files. Session resumption is disabled, because it
+// would skip verification against the current CAs.
 func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 	roles := c.roles(listener)
 	return &tls.Config{MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			b := c.current.Load()
-			cas := b.CAs
+			bundle := c.current.Load()
+			cas := bundle.CAs
 			if acceptsPrograms(roles) {
-				cas = b.allCAs
+				cas = bundle.allCAs
 			}
 			return &tls.Config{
 				MinVersion:             tls.VersionTLS13,
 				SessionTicketsDisabled: true,
-				Certificates:           []tls.Certificate{b.Certificate},
+				Certificates:           []tls.Certificate{bundle.Certificate},
 				ClientAuth:             tls.RequireAndVerifyClientCert,
 				ClientCAs:              cas,
 				VerifyConnection: func(state tls.ConnectionState) error {
-					peer, programs, err := c.identifyCaller(b, state)
+					peer, programChains, err := c.identifyCaller(bundle, state)
 					if err == nil {
 						err = validateRole(peer, listener, roles)
 					}
 					if err != nil {
 						return err
 					}
-					return c.conns.register(hello.Conn, state.PeerCertificates[0], programs)
+					return c.conns.register(hello.Conn, state.PeerCertificates[0], programChains)
 				},
 			}, nil
 		}}
 }
 
-// ClientTLS returns the TLS settings for one connection to a node. If expected has identities, the
-// node must have one of them. The certificate of another node at the same address is refused.
+// ClientTLS returns the TLS configuration for one connection to a node. If expected is not empty,
+// the node's identity must be in it.
 func (c *Credentials) ClientTLS(conn net.Conn, expected ...Identity) *tls.Config {
-	b := c.current.Load()
+	bundle := c.current.Load()
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{b.Certificate},
-		RootCAs:      b.CAs,
+		Certificates: []tls.Certificate{bundle.Certificate},
+		RootCAs:      bundle.CAs,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			peer, err := c.identityInNetwork(state)
 			if err == nil {
@@ -101,7 +102,7 @@ func (c *Credentials) ClientTLS(conn net.Conn, expected ...Identity) *tls.Config
 	}
 }
 
-// identityInNetwork reads the identity of the other end, and returns an error if it belongs to another
+// identityInNetwork returns the peer's identity, or an error if the peer belongs to another
 // network.
 func (c *Credentials) identityInNetwork(state tls.ConnectionState) (Identity, error) {
 	peer, err := FromCertificate(state.PeerCertificates[0])
@@ -122,7 +123,7 @@ func validateRole(peer Identity, listener Listener, roles []string) error {
 	return nil
 }
 
-// validateNode returns an error if the other end is not a node, or not one of the expected nodes.
+// validateNode returns an error if the peer is not a node, or not one of the expected nodes.
 func validateNode(peer Identity, expected []Identity) error {
 	if peer.Role != RoleNode {
 		return fmt.Errorf("certificate: has the role %q, but a node must answer here", peer.Role)
@@ -133,20 +134,20 @@ func validateNode(peer Identity, expected []Identity) error {
 	return nil
 }
 
-// Listen returns a listener that tracks its connections and limits how many are open at a time. The
-// TLS listener with [Credentials.ServerTLS] wraps it.
+// Listen wraps l so that its connections are tracked and at most limit are open at a time. Wrap the
+// result in a TLS listener that uses [Credentials.ServerTLS].
 func (c *Credentials) Listen(l net.Listener, limit int) net.Listener {
 	return newLimitListener(l, &c.conns, limit)
 }
 
-// TrackConnection tracks a connection that this node has made. Call it before [Credentials.ClientTLS]. The
-// connection is closed when the certificate at its other end is revoked.
+// TrackConnection wraps an outbound connection so that it is closed if the peer's certificate is
+// revoked. Call it before [Credentials.ClientTLS].
 func (c *Credentials) TrackConnection(conn net.Conn) net.Conn { return c.conns.trackDialled(conn) }
 
-// LimitConnections sets how many connections one certificate may have open here, on all listeners
-// together. Zero means no limit. Call it before the first connection.
+// LimitConnections limits the inbound connections per certificate, across all listeners. Zero means
+// no limit. Call it before the first connection.
 func (c *Credentials) LimitConnections(limit int) { c.conns.limit = limit }
 
-// Revoke replaces the set of revoked certificates. It closes every connection under a certificate in
-// the set, with its calls and streams, and returns the number of these connections.
+// Revoke replaces the set of revoked certificates. It closes all connections that use one of them,
+// and returns the number of closed connections.
 func (c *Credentials) Revoke(revoked map[Fingerprint]bool) int { return c.conns.revoke(revoked) }

@@ -13,44 +13,43 @@ import (
 // may be replaced while a program uses them.
 type Files struct {
 	CA, Certificate, Key string
-	// Programs is the file with the CAs that a node's institution has for its own programs; empty for
-	// none.
+	// Programs is the optional file with the CAs that the institution uses for its own client
+	// programs.
 	Programs string
-	// Prefix precedes "ca", "certificate" and "key" in errors.
+	// Prefix is prepended to the setting names "ca", "certificate" and "key" in errors.
 	Prefix string
 }
 
-// Bundle is the content of all files, read at the same time.
+// Bundle is the parsed content of all [Files].
 type Bundle struct {
 	CAs         *x509.CertPool
 	Certificate tls.Certificate
 
-	programs *programs      // nil for none
-	allCAs   *x509.CertPool // CAs, and the CAs of programs
-	stamps   [4]stamp
+	programs *programCAs    // nil for none
+	allCAs   *x509.CertPool // CAs plus the CAs in programs
+	versions [4]fileVersion
 }
 
-// stamp distinguishes two versions of a file.
-type stamp struct {
+type fileVersion struct {
 	modified time.Time
 	size     int64
 }
 
-func (f *Files) stamps() (all [4]stamp) {
+func (f *Files) versions() (versions [4]fileVersion) {
 	for i, file := range []string{f.CA, f.Certificate, f.Key, f.Programs} {
 		if info, err := os.Stat(file); err == nil {
-			all[i] = stamp{info.ModTime(), info.Size()}
+			versions[i] = fileVersion{info.ModTime(), info.Size()}
 		}
 	}
-	return all
+	return versions
 }
 
 // Changed reports whether a file was replaced since a bundle was read.
-func (f *Files) Changed(since *Bundle) bool { return f.stamps() != since.stamps }
+func (f *Files) Changed(since *Bundle) bool { return f.versions() != since.versions }
 
-// Read reads all files. The error names the file that is at fault.
+// Read reads all files. An error includes the name of the bad file.
 func (f *Files) Read() (*Bundle, error) {
-	b := &Bundle{CAs: x509.NewCertPool(), stamps: f.stamps()} // stamped first, so that a later change is noticed
+	b := &Bundle{CAs: x509.NewCertPool(), versions: f.versions()} // stat first, so that a change during the read is noticed
 	ca, err := os.ReadFile(f.CA)
 	if err != nil {
 		return nil, fmt.Errorf("%sca: %w; name the network's CA certificate", f.Prefix, err)
@@ -69,16 +68,16 @@ func (f *Files) readPrograms(b *Bundle, ca []byte) error {
 	if f.Programs == "" {
 		return nil
 	}
-	network, err := parseCertificates(ca)
+	networkCAs, err := parseCertificates(ca)
 	if err == nil {
-		b.programs, err = readPrograms(f.Programs, network)
+		b.programs, err = readProgramCAs(f.Programs, networkCAs)
 	}
 	if err != nil {
 		return fmt.Errorf("%sprograms: %w", f.Prefix, err)
 	}
 	b.allCAs = b.CAs.Clone()
-	for _, one := range b.programs.cas {
-		b.allCAs.AddCert(one)
+	for _, programCA := range b.programs.cas {
+		b.allCAs.AddCert(programCA)
 	}
 	return nil
 }
@@ -95,7 +94,7 @@ func (f *Files) ReadPair() (tls.Certificate, error) {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return tls.Certificate{}, f.explainPair(cert, key)
+		return tls.Certificate{}, f.diagnoseKeyPair(cert, key)
 	}
 	if err := validateKey(pair.Leaf.PublicKey); err != nil {
 		return tls.Certificate{}, fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, err)
@@ -103,10 +102,11 @@ func (f *Files) ReadPair() (tls.Certificate, error) {
 	return pair, nil
 }
 
-// explainPair returns the reason why a certificate and a key do not belong together.
-func (f *Files) explainPair(cert, key []byte) error {
-	if _, err := parseCertificates(cert); isOtherCurve(err) {
-		return fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, errOtherKey)
+// diagnoseKeyPair returns a helpful error for a certificate and key that tls.X509KeyPair has
+// refused.
+func (f *Files) diagnoseKeyPair(cert, key []byte) error {
+	if _, err := parseCertificates(cert); isUnsupportedCurve(err) {
+		return fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, errUnsupportedKey)
 	} else if err != nil {
 		return fmt.Errorf("%scertificate: %s holds no whole PEM certificate; name the right file, or copy it again", f.Prefix, f.Certificate)
 	}

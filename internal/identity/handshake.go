@@ -13,15 +13,17 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// CheckNode returns an error if a certificate does not belong to a node of the same network. The network's CA
-// also issues certificates for people and programs.
-func CheckNode(own, peer *x509.Certificate) error {
-	ownIdentity, _ := FromCertificate(own)
-	other, _ := FromCertificate(peer)
-	// A certificate of an institution's own CA names no network: the CA in the profile does.
-	if other.Role != RoleNode || ownIdentity.Network != "" && other.Network != ownIdentity.Network {
+// CheckNode returns an error unless peer is the certificate of a node in the same network as local.
+// A valid signature is not enough, because the network's CA also issues certificates to people and
+// programs.
+func CheckNode(local, peer *x509.Certificate) error {
+	ownIdentity, _ := FromCertificate(local)
+	peerIdentity, _ := FromCertificate(peer)
+	// The local certificate has no network name if the institution's own CA issued it. Then the
+	// trusted CA alone determines the network.
+	if peerIdentity.Role != RoleNode || ownIdentity.Network != "" && peerIdentity.Network != ownIdentity.Network {
 		return bilingual.Errorf("该地址的证书属于网络 %[2]q 的 %[1]q，不是 %[3]q 的节点：请核对地址",
-			"endpoint: its certificate has the role %q in network %q, but a node of %q must answer here; correct the address", other.Role, other.Network, ownIdentity.Network)
+			"endpoint: its certificate has the role %q in network %q, but a node of %q must answer here; correct the address", peerIdentity.Role, peerIdentity.Network, ownIdentity.Network)
 	}
 	return nil
 }
@@ -36,29 +38,29 @@ func CheckInstitution(peer *x509.Certificate, names []string) error {
 	return nil
 }
 
-// ExplainHandshake explains the error of a connection to an address, if a certificate is the cause. It
-// returns any other error unchanged. Own is the TLS configuration of this program, and file is the
-// path of its certificate; empty if unknown.
-func ExplainHandshake(own *tls.Config, file, address string, err error) error {
-	if err == nil || own == nil || len(own.Certificates) == 0 || own.Certificates[0].Leaf == nil {
+// ExplainHandshake turns a certificate-related connection error into an error with advice. It
+// returns other errors unchanged. config is the caller's TLS configuration, and file is the path of
+// the caller's certificate, if known.
+func ExplainHandshake(config *tls.Config, file, address string, err error) error {
+	if err == nil || config == nil || len(config.Certificates) == 0 || config.Certificates[0].Leaf == nil {
 		return err
 	}
-	if refused, ok := errors.AsType[*net.OpError](err); ok && refused.Op == "remote error" {
-		return explainAlert(own, file, address, refused)
+	if opErr, ok := errors.AsType[*net.OpError](err); ok && opErr.Op == "remote error" {
+		return explainAlert(config, file, address, opErr)
 	}
-	failed, ok := errors.AsType[*tls.CertificateVerificationError](err)
-	if !ok || len(failed.UnverifiedCertificates) == 0 {
+	verifyErr, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	if !ok || len(verifyErr.UnverifiedCertificates) == 0 {
 		return err
 	}
-	peerCert := failed.UnverifiedCertificates[0]
-	if _, unknown := errors.AsType[x509.UnknownAuthorityError](failed.Err); unknown {
-		return explainOtherNetwork(own.Certificates[0].Leaf, peerCert, address, err)
+	peerCert := verifyErr.UnverifiedCertificates[0]
+	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](verifyErr.Err); isUnknownCA {
+		return explainOtherNetwork(config.Certificates[0].Leaf, peerCert, address, err)
 	}
-	if _, elsewhere := errors.AsType[x509.HostnameError](failed.Err); elsewhere {
+	if _, isWrongHost := errors.AsType[x509.HostnameError](verifyErr.Err); isWrongHost {
 		return bilingual.Errorf("节点 %s 的证书仅适用于 %s：请使用该地址，或联系该节点的运维人员重新申请证书（--host）",
-			"endpoint: the certificate of %s is valid only for %s; use one of these addresses, or ask the node's operator for a certificate with this address (--host)", address, strings.Join(hostsOf(peerCert), ", "))
+			"endpoint: the certificate of %s is valid only for %s; use one of these addresses, or ask the node's operator for a certificate with this address (--host)", address, strings.Join(certificateHosts(peerCert), ", "))
 	}
-	if invalid, ok := errors.AsType[x509.CertificateInvalidError](failed.Err); ok && invalid.Reason == x509.Expired {
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](verifyErr.Err); ok && invalid.Reason == x509.Expired {
 		return bilingual.Errorf("节点 %s 的证书有效期为 %s 至 %s，而本机时间为 %s：请联系该节点的运维人员更换证书，或校准本机时间",
 			"endpoint: the certificate of %s is valid from %s to %s, but this machine's time is %s; ask the node's operator to replace the certificate, or correct this machine's clock",
 			address, formatTime(peerCert.NotBefore), formatTime(peerCert.NotAfter), formatTime(time.Now()))
@@ -68,7 +70,7 @@ func ExplainHandshake(own *tls.Config, file, address string, err error) error {
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-func hostsOf(cert *x509.Certificate) []string {
+func certificateHosts(cert *x509.Certificate) []string {
 	hosts := cert.DNSNames
 	for _, ip := range cert.IPAddresses {
 		hosts = append(hosts, ip.String())
@@ -83,13 +85,13 @@ const (
 	alertUnknownCA      = tls.AlertError(48)
 )
 
-// explainAlert explains why a node has refused the profile's certificate, as far as the TLS alert
-// shows the reason.
-func explainAlert(own *tls.Config, file, address string, refused *net.OpError) error {
-	leaf := own.Certificates[0].Leaf
-	if own.GetClientCertificate != nil { // the files may have been replaced since
-		if shown, err := own.GetClientCertificate(&tls.CertificateRequestInfo{}); err == nil {
-			leaf = shown.Leaf
+// explainAlert explains why a node refused the caller's certificate, as far as the TLS alert
+// reveals.
+func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) error {
+	leaf := config.Certificates[0].Leaf
+	if config.GetClientCertificate != nil { // the certificate may have been reloaded
+		if current, err := config.GetClientCertificate(&tls.CertificateRequestInfo{}); err == nil {
+			leaf = current.Leaf
 		}
 	}
 	certificateName, remedy := "it", "name that CA in tls.programs of the node"
@@ -100,8 +102,9 @@ func explainAlert(own *tls.Config, file, address string, refused *net.OpError) e
 	if file != "" {
 		certificateName = file
 	}
-	// Package tls exports no type for a received alert, but its text is the same as the text of an AlertError.
-	switch refused.Err.Error() {
+	// Package tls does not export the type of a received alert, so compare the text with that of an
+	// AlertError.
+	switch opErr.Err.Error() {
 	case alertBadCertificate.Error():
 		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书已被吊销，或连接数已达上限（limits.connections_each）；如已吊销，请生成新密钥并申请新证书（risknet ca request）",
 			"profile: certificate: %s refuses %s: it was revoked, or has as many connections open there as one certificate may have (limits.connections_each); if it was revoked, have one issued for a new key (risknet ca request)", address, certificateName)
@@ -112,10 +115,11 @@ func explainAlert(own *tls.Config, file, address string, refused *net.OpError) e
 		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书由其他 CA 签发，请向清算机构核实并申请新证书",
 			"profile: certificate: %s refuses %s: it does not know the CA that issued it; %s", address, certificateName, remedy)
 	}
-	return refused
+	return opErr
 }
 
-// explainOtherNetwork explains why the profile's CA has not issued the certificate of a node.
+// explainOtherNetwork explains an error about a node's certificate from an untrusted CA. The usual
+// cause is that the node belongs to another network.
 func explainOtherNetwork(ownCert, peerCert *x509.Certificate, address string, err error) error {
 	peerIdentity, _ := FromCertificate(peerCert)
 	ownIdentity, _ := FromCertificate(ownCert)

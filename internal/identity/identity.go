@@ -1,5 +1,5 @@
-// Package identity has the TLS side of a network: the identity in a certificate, the CA that issues
-// certificates, and the credentials with which a node accepts and makes connections.
+// Package identity implements TLS for a network: identities in certificates, the CA that issues the
+// certificates, and the credentials that a node uses for its connections.
 package identity
 
 import (
@@ -13,8 +13,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Roles in certificates. A role decides which methods and paths a connection may use. The signing keys
-// of an institution decide which commands it may send.
+// Roles in certificates. A role determines which methods and paths a connection may use. Commands
+// are authorised separately, by their signatures.
 const (
 	RoleNode     = "node"
 	RoleHub      = "hub"
@@ -23,10 +23,9 @@ const (
 	RoleOperator = "operator"
 )
 
-// uriScheme is the scheme of the URI with an identity.
 const uriScheme = "risknet"
 
-// Identity is the holder of a certificate. The certificate has it as the URI
+// Identity is the holder of a certificate. It is stored in the certificate as the URI
 // risknet://NETWORK/INSTITUTION/ROLE/NAME.
 type Identity struct {
 	Network     string
@@ -35,10 +34,10 @@ type Identity struct {
 	Name        string // of the node, or of the person or program
 }
 
-// IsName reports whether a text can be the name of an institution, a node, a program or a person. It
-// may have letters of any script, digits, and the punctuation of company names. A slash would add a
-// part to [Identity.URI]. Two spellings of one name would be two institutions, so only the normal form
-// NFC is a name.
+// IsName reports whether text is a valid name for an institution, node, program or person. Letters
+// of any script, digits and the punctuation of company names are allowed. A slash is not, because
+// it separates the parts of [Identity.URI]. The text must be in Unicode form NFC, so that each name
+// has only one encoding.
 func IsName(text string) bool {
 	isAllowed := func(r rune) bool {
 		return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) || strings.ContainsRune("-_.()（）·", r)

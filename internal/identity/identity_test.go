@@ -15,7 +15,7 @@ func TestNamesInCertificates(t *testing.T) {
 		"": false, "a/hub": false, "a b": false, "a\u200bb": false, "a\x1b[2A": false, "a\xff": false, "Socie\u0301te\u0301": false, "a%2fhub": false,
 	} {
 		if IsName(name) != want {
-			t.Errorf("%q: %t", name, !want)
+			t.Errorf("IsName(%q) = %t", name, !want)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestCertificateHasASCIIHostName(t *testing.T) {
 		t.Errorf("the certificate has the identity %+v and the hosts %q, %v", got, cert.DNSNames, err)
 	}
 	if _, _, err := ca.Issue(id, []string{"节点 .中国"}, time.Now()); err == nil {
-		t.Error("a host with a space is certified")
+		t.Error("Issue accepted a host name with a space")
 	}
 }
 
@@ -53,7 +53,7 @@ func TestCertificateHasIdentity(t *testing.T) {
 	}
 }
 
-// While a new CA replaces an old one, the file has both certificates.
+// During a CA rotation, the CA file contains both certificates.
 func TestAuthorityMatchesKey(t *testing.T) {
 	old, next, other := newNetwork(t).ca, newNetwork(t).ca, newNetwork(t).ca
 	bundle := append(old.CertificatePEM(), next.CertificatePEM()...)

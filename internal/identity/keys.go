@@ -21,7 +21,7 @@ func pemBlock(kind string, der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 }
 
-// KeyPEM writes a private key as PEM PKCS#8.
+// KeyPEM encodes a private key as PKCS#8 in PEM.
 func KeyPEM(key crypto.Signer) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -30,7 +30,7 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 	return pemBlock(pemPrivateKey, der), nil
 }
 
-// parseKey reads the result of KeyPEM.
+// parseKey is the inverse of KeyPEM.
 func parseKey(text []byte) (any, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != pemPrivateKey {
@@ -39,9 +39,9 @@ func parseKey(text []byte) (any, error) {
 	return x509.ParsePKCS8PrivateKey(block.Bytes)
 }
 
-// LoadSigningKey reads an Ed25519 private key from a file, PEM PKCS#8.
+// LoadSigningKey reads an Ed25519 private key from a PKCS#8 PEM file.
 func LoadSigningKey(path string) (ed25519.PrivateKey, error) {
-	der, err := pemFile(path, pemPrivateKey)
+	der, err := readPEMFile(path, pemPrivateKey)
 	if err != nil {
 		return nil, err
 	}
@@ -53,29 +53,29 @@ func LoadSigningKey(path string) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-// LoadPublicKey reads an Ed25519 public key from a file, PEM PKIX, as openssl pkey -pubout
-// writes it.
+// LoadPublicKey reads an Ed25519 public key from a PKIX PEM file, as written by openssl pkey
+// -pubout.
 func LoadPublicKey(path string) (ed25519.PublicKey, error) {
-	der, err := pemFile(path, pemPublicKey)
+	der, err := readPEMFile(path, pemPublicKey)
 	if err != nil {
 		return nil, err
 	}
-	return publicKeyOf(path, der)
+	return parseEd25519PublicKey(path, der)
 }
 
-// ParsePublicKey reads an Ed25519 public key from the content of a PEM file. Errors have the name of the file.
+// ParsePublicKey parses an Ed25519 public key in PEM. name is the file name to use in errors.
 func ParsePublicKey(name string, text []byte) (ed25519.PublicKey, error) {
-	der, err := blockOf(name, pemPublicKey, text)
+	der, err := decodePEM(name, pemPublicKey, text)
 	if err != nil {
 		return nil, err
 	}
-	return publicKeyOf(name, der)
+	return parseEd25519PublicKey(name, der)
 }
 
-func publicKeyOf(name string, der []byte) (ed25519.PublicKey, error) {
+func parseEd25519PublicKey(name string, der []byte) (ed25519.PublicKey, error) {
 	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(ed25519.PublicKey)
-	if err == nil && !ok || isOtherCurve(err) {
+	if err == nil && !ok || isUnsupportedCurve(err) {
 		return nil, fmt.Errorf("%s holds a key of another kind, and commands are signed with Ed25519 keys alone; make one with: risknet key new", name)
 	}
 	if err != nil {
@@ -84,15 +84,15 @@ func publicKeyOf(name string, der []byte) (ed25519.PublicKey, error) {
 	return key, nil
 }
 
-func pemFile(path, kind string) ([]byte, error) {
+func readPEMFile(path, kind string) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s cannot be read (%w); name a PEM file", path, errors.Unwrap(err))
 	}
-	return blockOf(path, kind, text)
+	return decodePEM(path, kind, text)
 }
 
-func blockOf(name, kind string, text []byte) ([]byte, error) {
+func decodePEM(name, kind string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != kind {
 		return nil, fmt.Errorf("%s holds no PEM block %q; name the right file", name, kind)

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// HandshakeTimeout is the time that a new connection has to show its certificate. The raft port uses
-// the I/O timeout of consensus instead.
+// HandshakeTimeout is how long a new connection may take to present its certificate. It does not
+// apply to the Raft port, which has its own I/O timeout.
 const HandshakeTimeout = 5 * time.Second
 
-// limitListener limits the number of open connections. When the limit is reached, it closes the connection that
-// has been open for the longest time without showing a certificate. If all connections have shown a certificate,
-// it closes the new connection at once, so that the others are not delayed. Only one goroutine may call Accept.
+// limitListener limits the number of open connections. At the limit, it evicts the oldest
+// connection that has not presented a certificate yet (an unidentified connection). If there is
+// none, it closes the new connection. Only one goroutine may call Accept.
 type limitListener struct {
 	net.Listener
 	registry *connRegistry
@@ -21,7 +21,7 @@ type limitListener struct {
 
 	mu            sync.Mutex
 	unidentified  []*trackedConn // oldest first; may include identified and closed ones
-	cleanedLength int            // length of the list after it was last cleaned
+	cleanedLength int            // len(unidentified) after the last pruning
 }
 
 func newLimitListener(l net.Listener, r *connRegistry, limit int) net.Listener {
@@ -53,7 +53,8 @@ func (l *limitListener) takeSlot() bool {
 	}
 }
 
-// addUnidentified adds a new connection to the list, and from time to time cleans the list.
+// addUnidentified adds a new connection to the list, and occasionally prunes identified and closed
+// connections.
 func (l *limitListener) addUnidentified(c *trackedConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -64,7 +65,7 @@ func (l *limitListener) addUnidentified(c *trackedConn) {
 	l.unidentified = append(l.unidentified, c)
 }
 
-// closeUnidentified closes the connection that has been unidentified for the longest, if there is one.
+// closeUnidentified closes the oldest unidentified connection, and reports whether there was one.
 func (l *limitListener) closeUnidentified() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,8 +80,8 @@ func (l *limitListener) closeUnidentified() bool {
 	return false
 }
 
-// Close also closes the unidentified connections. Otherwise a server that waits for its accepted
-// connections would wait until their handshakes time out.
+// Close also closes the unidentified connections. Otherwise a graceful shutdown would have to wait
+// for their handshakes to time out.
 func (l *limitListener) Close() error {
 	err := l.Listener.Close()
 	for l.closeUnidentified() {

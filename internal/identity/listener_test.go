@@ -26,32 +26,32 @@ func openSilent(t *testing.T, address string, count int) []net.Conn {
 }
 
 func TestUnidentifiedConnectionsAreEvicted(t *testing.T) {
-	n := newNetwork(t)
-	server, client := n.credentials("n2"), n.credentials("n1")
-	e := newEcho(t, server)
-	openConn, _, _ := e.mustDial(client)
-	openSilent(t, e.address, 200)
-	e.mustDial(client)
-	if err := isOpen(openConn); err != nil {
-		t.Errorf("an identified connection was closed for a connection without a certificate: %v", err)
+	testNet := newNetwork(t)
+	server, client := testNet.credentials("n2"), testNet.credentials("n1")
+	echoServer := newEcho(t, server)
+	openConn, _, _ := echoServer.mustDial(client)
+	openSilent(t, echoServer.address, 200)
+	echoServer.mustDial(client)
+	if err := ping(openConn); err != nil {
+		t.Errorf("an authenticated connection was evicted by unauthenticated ones: %v", err)
 	}
 }
 
 func TestNewConnectionIsClosedAtLimit(t *testing.T) {
-	n := newNetwork(t)
-	server, client := n.credentials("n2"), n.credentials("n1")
-	e := newEcho(t, server)
+	testNet := newNetwork(t)
+	server, client := testNet.credentials("n2"), testNet.credentials("n1")
+	echoServer := newEcho(t, server)
 	var first *tls.Conn
 	for range 64 {
-		conn, _, _ := e.mustDial(client)
+		conn, _, _ := echoServer.mustDial(client)
 		if first == nil {
 			first = conn
 		}
 	}
-	if _, err := e.dial(client); err == nil {
+	if _, err := echoServer.dial(client); err == nil {
 		t.Error("a connection above the limit was accepted")
 	}
-	if err := isOpen(first); err != nil {
-		t.Errorf("an open connection was closed for a new one: %v", err)
+	if err := ping(first); err != nil {
+		t.Errorf("an authenticated connection was evicted by a new one: %v", err)
 	}
 }

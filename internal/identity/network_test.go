@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// network issues the certificates of nodes with its CA.
+// network is a test CA that issues node certificates.
 type network struct {
 	t  testing.TB
 	ca *Authority
@@ -43,9 +43,9 @@ func (n *network) credentials(name string) *Credentials {
 }
 
 // renew replaces the certificate and key of a node with new ones.
-func (n *network) renew(creds *Credentials, ca *Authority, id Identity, at time.Time) {
+func (n *network) renew(creds *Credentials, ca *Authority, id Identity, issuedAt time.Time) {
 	n.t.Helper()
-	cert, key, err := ca.Issue(id, []string{"127.0.0.1"}, at)
+	cert, key, err := ca.Issue(id, []string{"127.0.0.1"}, issuedAt)
 	err = errors.Join(err, os.WriteFile(creds.files.Certificate, cert, 0o600), os.WriteFile(creds.files.Key, key, 0o600))
 	if err != nil {
 		n.t.Fatal(err)
@@ -55,16 +55,15 @@ func (n *network) renew(creds *Credentials, ca *Authority, id Identity, at time.
 func reload(t *testing.T, c *Credentials) {
 	t.Helper()
 	if changed, err := c.Reload(); !changed || err != nil {
-		t.Fatalf("read again %v, %v", changed, err)
+		t.Fatalf("Reload() = %v, %v; want true, nil", changed, err)
 	}
 }
 
-// echo is a server for up to 64 connections that returns everything it receives. It records the
-// certificates of its clients.
+// echo is a TLS echo server for up to 64 connections. It records the certificates of its clients.
 type echo struct {
-	t       *testing.T
-	address string
-	shown   chan *x509.Certificate
+	t           *testing.T
+	address     string
+	clientCerts chan *x509.Certificate
 }
 
 func newEcho(t *testing.T, creds *Credentials) *echo {
@@ -73,7 +72,7 @@ func newEcho(t *testing.T, creds *Credentials) *echo {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &echo{t: t, address: tcp.Addr().String(), shown: make(chan *x509.Certificate, 16)}
+	e := &echo{t: t, address: tcp.Addr().String(), clientCerts: make(chan *x509.Certificate, 16)}
 	l := tls.NewListener(creds.Listen(tcp, 64), creds.ServerTLS("the API"))
 	done := make(chan struct{})
 	go func() {
@@ -83,24 +82,24 @@ func newEcho(t *testing.T, creds *Credentials) *echo {
 			if err != nil {
 				return
 			}
-			go e.answer(conn.(*tls.Conn))
+			go e.serve(conn.(*tls.Conn))
 		}
 	}()
 	t.Cleanup(func() { l.Close(); <-done })
 	return e
 }
 
-func (e *echo) answer(conn *tls.Conn) {
+func (e *echo) serve(conn *tls.Conn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(await.Patience))
 	if conn.Handshake() != nil {
 		return
 	}
-	e.shown <- conn.ConnectionState().PeerCertificates[0]
+	e.clientCerts <- conn.ConnectionState().PeerCertificates[0]
 	_, _ = io.Copy(conn, conn)
 }
 
-// dial connects as a node does.
+// dial connects in the same way as a node.
 func (e *echo) dial(caller *Credentials) (*tls.Conn, error) {
 	raw, err := net.Dial("tcp", e.address)
 	if err != nil {
@@ -111,15 +110,15 @@ func (e *echo) dial(caller *Credentials) (*tls.Conn, error) {
 	config.ServerName = "127.0.0.1"
 	conn := tls.Client(tracked, config)
 	_ = conn.SetDeadline(time.Now().Add(await.Patience))
-	if err := isOpen(conn); err != nil {
+	if err := ping(conn); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	e.t.Cleanup(func() { conn.Close() })
 	return conn, nil
 }
 
-// isOpen returns an error if the other end has refused or closed the connection.
-func isOpen(conn net.Conn) error {
+// ping sends a byte and waits for its echo.
+func ping(conn net.Conn) error {
 	if _, err := conn.Write([]byte("x")); err != nil {
 		return err
 	}
@@ -127,12 +126,12 @@ func isOpen(conn net.Conn) error {
 	return err
 }
 
-// mustDial also returns the certificates that the client and the server have received.
+// mustDial connects and returns the certificates that the server and the client presented.
 func (e *echo) mustDial(caller *Credentials) (conn *tls.Conn, server, client *x509.Certificate) {
 	e.t.Helper()
 	conn, err := e.dial(caller)
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	return conn, conn.ConnectionState().PeerCertificates[0], <-e.shown
+	return conn, conn.ConnectionState().PeerCertificates[0], <-e.clientCerts
 }

@@ -2,56 +2,57 @@ package identity
 
 import "slices"
 
-// CanCallOtherInstitutions reports whether nodes of other institutions answer a role's calls of a method. Clients
-// send no other calls there. Package node has the whole table of permissions.
+// CanCallOtherInstitutions reports whether a role may call a method on another institution's nodes.
+// Clients use it to avoid sending calls that would be refused. The full permission table is in
+// package node.
 func CanCallOtherInstitutions(role, method string) bool {
 	return slices.Contains(openMethods[method], role)
 }
 
 var (
-	institutions  = []string{RoleHub, RoleMember, RoleAuditor}
-	withOperators = append(slices.Clone(institutions), RoleOperator)
-	everybody     = append(slices.Clone(withOperators), RoleNode)
+	institutionRoles            = []string{RoleHub, RoleMember, RoleAuditor}
+	institutionAndOperatorRoles = append(slices.Clone(institutionRoles), RoleOperator)
+	allRoles                    = append(slices.Clone(institutionAndOperatorRoles), RoleNode)
 )
 
-// openMethods has the roles that may call a method at nodes of all institutions.
+// openMethods maps a method to the roles that may call it on any institution's nodes.
 var openMethods = map[string][]string{
-	"/risknet.v1.Checks/Check":       institutions,
-	"/risknet.v1.Checks/CheckBatch":  institutions,
-	"/risknet.v1.Checks/CheckStream": institutions,
+	"/risknet.v1.Checks/Check":       institutionRoles,
+	"/risknet.v1.Checks/CheckBatch":  institutionRoles,
+	"/risknet.v1.Checks/CheckStream": institutionRoles,
 	"/risknet.v1.Tokens/Keyring":     {RoleHub, RoleAuditor},
 
-	"/risknet.v1.Commands/Submit": institutions,
-	"/risknet.v1.Commands/Absent": institutions,
+	"/risknet.v1.Commands/Submit": institutionRoles,
+	"/risknet.v1.Commands/Absent": institutionRoles,
 
-	"/risknet.v1.Registry/Network":          everybody,
-	"/risknet.v1.Registry/Listings":         institutions,
-	"/risknet.v1.Registry/ExportListings":   institutions,
-	"/risknet.v1.Registry/FindListings":     institutions,
-	"/risknet.v1.Registry/ListChanges":      institutions,
-	"/risknet.v1.Registry/CompareReports":   institutions,
-	"/risknet.v1.Registry/Protections":      institutions,
-	"/risknet.v1.Registry/RuleSets":         withOperators,
-	"/risknet.v1.Registry/RuleSource":       withOperators,
-	"/risknet.v1.Registry/Institutions":     withOperators,
-	"/risknet.v1.Registry/Policy":           withOperators,
-	"/risknet.v1.Registry/Lives":            withOperators,
-	"/risknet.v1.Registry/InstitutionCodes": withOperators,
-	"/risknet.v1.Registry/Revocations":      withOperators,
+	"/risknet.v1.Registry/Network":          allRoles,
+	"/risknet.v1.Registry/Listings":         institutionRoles,
+	"/risknet.v1.Registry/ExportListings":   institutionRoles,
+	"/risknet.v1.Registry/FindListings":     institutionRoles,
+	"/risknet.v1.Registry/ListChanges":      institutionRoles,
+	"/risknet.v1.Registry/CompareReports":   institutionRoles,
+	"/risknet.v1.Registry/Protections":      institutionRoles,
+	"/risknet.v1.Registry/RuleSets":         institutionAndOperatorRoles,
+	"/risknet.v1.Registry/RuleSource":       institutionAndOperatorRoles,
+	"/risknet.v1.Registry/Institutions":     institutionAndOperatorRoles,
+	"/risknet.v1.Registry/Policy":           institutionAndOperatorRoles,
+	"/risknet.v1.Registry/Lives":            institutionAndOperatorRoles,
+	"/risknet.v1.Registry/InstitutionCodes": institutionAndOperatorRoles,
+	"/risknet.v1.Registry/Revocations":      institutionAndOperatorRoles,
 
-	"/risknet.v1.Complaints/GetComplaint":   institutions,
-	"/risknet.v1.Complaints/ListComplaints": institutions,
-	"/risknet.v1.Complaints/SealingKeys":    institutions,
-	"/risknet.v1.Permits/ListPermits":       withOperators,
-	"/risknet.v1.Permits/CheckPermit":       institutions,
+	"/risknet.v1.Complaints/GetComplaint":   institutionRoles,
+	"/risknet.v1.Complaints/ListComplaints": institutionRoles,
+	"/risknet.v1.Complaints/SealingKeys":    institutionRoles,
+	"/risknet.v1.Permits/ListPermits":       institutionAndOperatorRoles,
+	"/risknet.v1.Permits/CheckPermit":       institutionRoles,
 	"/risknet.v1.Figures/ListDays":          {RoleAuditor},
-	"/risknet.v1.Figures/ListCommitments":   institutions,
+	"/risknet.v1.Figures/ListCommitments":   institutionRoles,
 	"/risknet.v1.Partners/ListMessages":     {RoleAuditor},
 
-	"/risknet.v1.Cluster/Status":     withOperators,
-	"/risknet.v1.Cluster/NodeStatus": everybody,
+	"/risknet.v1.Cluster/Status":     institutionAndOperatorRoles,
+	"/risknet.v1.Cluster/NodeStatus": allRoles,
 
-	"/grpc.health.v1.Health/Check": everybody,
-	"/grpc.health.v1.Health/List":  everybody,
-	"/grpc.health.v1.Health/Watch": everybody,
+	"/grpc.health.v1.Health/Check": allRoles,
+	"/grpc.health.v1.Health/List":  allRoles,
+	"/grpc.health.v1.Health/Watch": allRoles,
 }

@@ -12,8 +12,8 @@ import (
 // CertificateEndedInChinese is the Chinese text of a [CertificateError] for an expired certificate.
 const CertificateEndedInChinese = "配置文件中的证书已过期：请向清算机构申请新证书，并替换原证书和私钥"
 
-// CertificateError reports that a profile's own certificate has expired or expires soon. Nodes do not
-// answer a program with an expired certificate.
+// CertificateError reports that the client's own certificate has expired or expires soon. Nodes
+// refuse expired certificates.
 type CertificateError struct {
 	File       string
 	EndsAt     time.Time
@@ -21,11 +21,11 @@ type CertificateError struct {
 }
 
 func (e *CertificateError) Error() string {
-	at := e.EndsAt.UTC().Format(time.RFC3339)
+	expiry := e.EndsAt.UTC().Format(time.RFC3339)
 	if e.HasExpired {
-		return fmt.Sprintf("profile: certificate: %s ended at %s, and no node answers it; have the hub issue a new one (risknet ca request) and put it in the place of the old one", e.File, at)
+		return fmt.Sprintf("profile: certificate: %s ended at %s, and no node answers it; have the hub issue a new one (risknet ca request) and put it in the place of the old one", e.File, expiry)
 	}
-	return fmt.Sprintf("profile: certificate: %s ends at %s; have the hub issue a new one (risknet ca request) before that", e.File, at)
+	return fmt.Sprintf("profile: certificate: %s ends at %s; have the hub issue a new one (risknet ca request) before that", e.File, expiry)
 }
 
 // Chinese returns the Chinese text.
@@ -36,17 +36,17 @@ func (e *CertificateError) Chinese() string {
 	return "配置文件中的证书即将到期（" + e.EndsAt.UTC().Format(time.DateOnly) + "）：请向清算机构申请新证书"
 }
 
-// OwnFiles are a profile's certificate, key and CA in a program that runs for a long time. Each new
-// connection uses the current files.
+// OwnFiles holds the certificate, key and CA of a long-running client, and reloads them when the
+// files change.
 type OwnFiles struct {
 	Files
 
 	mu          sync.Mutex
 	current     *Bundle
-	reloadError error // why replaced files are not used; nil if they are in use
+	reloadError error // why the last reload failed, or nil
 }
 
-// OpenOwnFiles reads the files. The error names the file that is wrong.
+// OpenOwnFiles reads the files. An error includes the name of the bad file.
 func OpenOwnFiles(files Files) (*OwnFiles, error) {
 	b, err := files.Read()
 	if err != nil {
@@ -55,8 +55,9 @@ func OpenOwnFiles(files Files) (*OwnFiles, error) {
 	return &OwnFiles{Files: files, current: b}, nil
 }
 
-// Current returns the content of the files, and reads them again if they have changed. While the new files cannot be
-// used, for example because only one of them is replaced so far, it returns the earlier content.
+// Current returns the content of the files, reloading them if they have changed. It keeps the
+// previous content while the new files are unusable, for example because only one has been replaced
+// so far.
 func (f *OwnFiles) Current() *Bundle {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,21 +79,21 @@ func (f *OwnFiles) Current() *Bundle {
 // GetCertificate returns the certificate for a handshake, or an error if the certificate has expired.
 func (f *OwnFiles) GetCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	b := f.Current()
-	if ends := b.Certificate.Leaf.NotAfter; !time.Now().Before(ends) {
+	if expiry := b.Certificate.Leaf.NotAfter; !time.Now().Before(expiry) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.reloadError != nil {
 			return nil, f.reloadError
 		}
-		return nil, &CertificateError{File: f.Certificate, EndsAt: ends, HasExpired: true}
+		return nil, &CertificateError{File: f.Certificate, EndsAt: expiry, HasExpired: true}
 	}
 	return &b.Certificate, nil
 }
 
 // isSameCaller reports whether two certificates have the same network, institution and role.
-func isSameCaller(one, other *tls.Certificate) bool {
-	first, _ := FromCertificate(one.Leaf)
-	second, _ := FromCertificate(other.Leaf)
+func isSameCaller(a, b *tls.Certificate) bool {
+	first, _ := FromCertificate(a.Leaf)
+	second, _ := FromCertificate(b.Leaf)
 	first.Name = second.Name // the name may change
 	return first == second
 }

@@ -12,36 +12,35 @@ import (
 	"strings"
 )
 
-// An institution can certify its own programs with a CA of its own. Only the institution's own nodes
-// accept these certificates. The node derives the identity, which is always a program of its own
-// institution. Only the network's CA may issue certificates with risknet:// names.
+// An institution can issue certificates to its client programs from its own CA. Only the
+// institution's own nodes accept these certificates, and they always treat the holder as a program
+// of that institution. Only the network's CA may issue certificates with risknet:// names.
 
-// unitOfOperators is the organizational unit (OU) in the certificates of programs with the role
-// operator. All other programs have the role member.
-const unitOfOperators = "operator"
+// operatorUnit is the organizational unit (OU) that gives a program the role operator. All other
+// programs have the role member.
+const operatorUnit = "operator"
 
-// programs has an institution's CAs for its programs, and the certificates that these CAs have
-// revoked.
-type programs struct {
+// programCAs holds an institution's own CAs and the certificates that they have revoked.
+type programCAs struct {
 	cas     []*x509.Certificate
 	revoked map[certificateID]bool
 }
 
 // certificateID identifies a certificate by its CA and its serial number.
 type certificateID struct {
-	by     Fingerprint
+	issuer Fingerprint
 	serial string
 }
 
-// readPrograms reads the CA certificates and their revocation lists from one PEM file. The network's
-// own CA must not be among them, because then every certificate of the network would count as a
-// program of this institution.
-func readPrograms(file string, network []*x509.Certificate) (*programs, error) {
+// readProgramCAs reads CA certificates and their revocation lists from one PEM file. It refuses the
+// network's CAs, because every certificate in the network would otherwise count as a program of
+// this institution.
+func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("%w; name the certificate of the CA that certifies your programs, a PEM file, or leave it out", err)
 	}
-	p := &programs{revoked: map[certificateID]bool{}}
+	p := &programCAs{revoked: map[certificateID]bool{}}
 	if p.cas, err = parseCertificates(text); err != nil {
 		return nil, fmt.Errorf("%s holds no whole PEM certificate; name that of the CA that certifies your programs", file)
 	}
@@ -49,7 +48,7 @@ func readPrograms(file string, network []*x509.Certificate) (*programs, error) {
 		switch {
 		case !ca.IsCA:
 			return nil, fmt.Errorf("%s holds the certificate of %s, which is no CA; name the CA that certifies your programs", file, ca.Subject)
-		case slices.ContainsFunc(network, func(n *x509.Certificate) bool {
+		case slices.ContainsFunc(networkCAs, func(n *x509.Certificate) bool {
 			return bytes.Equal(n.RawSubjectPublicKeyInfo, ca.RawSubjectPublicKeyInfo)
 		}):
 			return nil, fmt.Errorf("%s holds the network's own CA, %s; leave it out: only a CA of your institution belongs there", file, ca.Subject)
@@ -58,9 +57,9 @@ func readPrograms(file string, network []*x509.Certificate) (*programs, error) {
 	return p, p.readRevoked(file, text)
 }
 
-// readRevoked reads the revocation lists. A list stays valid after the date of its next update.
-// Otherwise a late list would stop all programs.
-func (p *programs) readRevoked(file string, text []byte) error {
+// readRevoked reads the revocation lists. It ignores their NextUpdate time, because an overdue list
+// would otherwise lock out all programs.
+func (p *programCAs) readRevoked(file string, text []byte) error {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "X509 CRL" {
 			continue
@@ -81,12 +80,12 @@ func (p *programs) readRevoked(file string, text []byte) error {
 }
 
 // hasIssued reports whether a chain ends in one of these CAs.
-func (p *programs) hasIssued(chain []*x509.Certificate) bool {
+func (p *programCAs) hasIssued(chain []*x509.Certificate) bool {
 	return p != nil && slices.ContainsFunc(p.cas, chain[len(chain)-1].Equal)
 }
 
-// isAdmitted reports whether a chain ends in one of these CAs and has no revoked certificate.
-func (p *programs) isAdmitted(chain []*x509.Certificate) bool {
+// isAdmitted reports whether a chain ends in one of these CAs and contains no revoked certificate.
+func (p *programCAs) isAdmitted(chain []*x509.Certificate) bool {
 	if !p.hasIssued(chain) {
 		return false
 	}
@@ -100,15 +99,14 @@ func (p *programs) isAdmitted(chain []*x509.Certificate) bool {
 
 var errProgramRevoked = errors.New("certificate: the CA of this institution's programs has revoked it, or is not in tls.programs any more; have another one issued")
 
-// newNodeWithPrograms reports whether an institution's programs may use a listener for these roles.
+// acceptsPrograms reports whether a listener for these roles is open to the institution's programs.
 func acceptsPrograms(roles []string) bool {
 	return slices.Contains(roles, RoleMember) || slices.Contains(roles, RoleOperator)
 }
 
-// identifyCaller returns the identity of the other end of a connection to a listener. If a CA of this
-// institution has issued the certificate, programs has its verified chains. It is nil for a
-// certificate of the network.
-func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer Identity, programs [][]*x509.Certificate, err error) {
+// identifyCaller returns the identity of the peer of an inbound connection. programChains contains
+// the verified chains if the institution's own CA issued the certificate, and is nil otherwise.
+func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer Identity, programChains [][]*x509.Certificate, err error) {
 	if len(state.VerifiedChains) == 0 || slices.ContainsFunc(state.VerifiedChains, func(chain []*x509.Certificate) bool { return !b.programs.hasIssued(chain) }) {
 		peer, err = c.identityInNetwork(state)
 		return peer, nil, err
@@ -122,8 +120,8 @@ func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer
 	return c.programIdentity(leaf), state.VerifiedChains, nil
 }
 
-// Caller returns the identity at the other end of a connection that [Credentials.ServerTLS] has
-// admitted. The handshake admits a certificate without a risknet:// name only if it belongs to a
+// Caller returns the identity of the peer of a connection accepted with [Credentials.ServerTLS]. If
+// the certificate has no risknet:// name, the handshake has already verified that it belongs to a
 // program of this institution.
 func (c *Credentials) Caller(state tls.ConnectionState) Identity {
 	if len(state.PeerCertificates) == 0 {
@@ -136,11 +134,11 @@ func (c *Credentials) Caller(state tls.ConnectionState) Identity {
 	return id
 }
 
-// programIdentity returns the identity for a certificate from the institution's own CA. Its common name is
+// programIdentity returns the identity for a certificate from the institution's own CA. The name is
 // used only in logs.
 func (c *Credentials) programIdentity(cert *x509.Certificate) Identity {
 	id := Identity{Network: c.Identity.Network, Institution: c.Identity.Institution, Role: RoleMember}
-	if slices.Contains(cert.Subject.OrganizationalUnit, unitOfOperators) {
+	if slices.Contains(cert.Subject.OrganizationalUnit, operatorUnit) {
 		id.Role = RoleOperator
 	}
 	id.Name = strings.Map(func(r rune) rune {

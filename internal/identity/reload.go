@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Reload reads the files again if they have changed. New connections then use them. Open connections
-// continue, except those of programs that tls.programs no longer admits. If the new files cannot be
-// used together, nothing changes and Reload returns the reason.
+// Reload rereads the files if they have changed, and uses them for new connections. Open
+// connections stay open, unless the CAs in the setting tls.programs no longer admit them. If the
+// new files are unusable, Reload keeps the old ones and returns an error.
 func (c *Credentials) Reload() (changed bool, err error) {
 	if !c.files.Changed(c.current.Load()) {
 		return false, nil
@@ -24,12 +24,12 @@ func (c *Credentials) Reload() (changed bool, err error) {
 		return false, err
 	}
 	c.current.Store(b)
-	c.conns.usePrograms(b.programs)
+	c.conns.setProgramCAs(b.programs)
 	return true, nil
 }
 
-// validateReplacement verifies that a new certificate can replace the current one: it has the same identity, and
-// other nodes will accept it.
+// validateReplacement verifies that the new certificate has the same identity as the current one,
+// and that other nodes will accept it.
 func (c *Credentials) validateReplacement(b *Bundle) error {
 	leaf := b.Certificate.Leaf
 	id, err := FromCertificate(leaf)
@@ -49,23 +49,23 @@ func (c *Credentials) validateReplacement(b *Bundle) error {
 	return nil
 }
 
-// CheckIssuer returns an error if no CA in tls.ca has issued this node's certificate. Other nodes have
-// the same CAs, so they would refuse it.
+// CheckIssuer returns an error if this node's certificate was not issued by a CA in tls.ca. The
+// other nodes trust the same CAs, so they would refuse the certificate.
 func (c *Credentials) CheckIssuer() error {
 	b := c.current.Load()
 	_, err := b.Certificate.Leaf.Verify(x509.VerifyOptions{Roots: b.CAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
-	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); !unknown {
-		return nil // an expired certificate has an alarm of its own
+	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err); !isUnknownCA {
+		return nil // expiry is reported separately
 	}
 	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so the other nodes refuse this one; put the certificate and key of this node there, or have the hub issue new ones, and restart it")
 }
 
-// SetHosts sets the hosts at which other nodes reach this one. If the current certificate names such a host, a
-// new certificate must name it, too.
+// SetHosts sets the hosts at which other nodes reach this node. A replacement certificate must
+// cover each of these hosts that the current certificate covers.
 func (c *Credentials) SetHosts(hosts []string) { c.hosts.Store(&hosts) }
 
-// lostHosts returns the hosts that the current certificate names and the new one does not. A host
-// that neither names raises an alarm elsewhere, and does not prevent a renewal.
+// lostHosts returns the hosts that the current certificate covers and next does not. A host that
+// neither covers must not block a renewal; [Credentials.CheckHosts] reports it.
 func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	hosts := c.hosts.Load()
 	if hosts == nil {
@@ -79,7 +79,7 @@ func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	return lost
 }
 
-// CheckHosts returns an error if the current certificate does not name all of these hosts.
+// CheckHosts returns an error unless the current certificate covers all of these hosts.
 func (c *Credentials) CheckHosts(hosts []string) error {
 	hosts = slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.Leaf().VerifyHostname(host) == nil })
 	if len(hosts) == 0 {

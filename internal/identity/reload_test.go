@@ -10,30 +10,30 @@ import (
 )
 
 func TestNextConnectionUsesReplacedFiles(t *testing.T) {
-	n := newNetwork(t)
-	server, client := n.credentials("n2"), n.credentials("n1")
-	e := newEcho(t, server)
-	old, serverCert, clientCert := e.mustDial(client)
+	testNet := newNetwork(t)
+	server, client := testNet.credentials("n2"), testNet.credentials("n1")
+	echoServer := newEcho(t, server)
+	oldConn, serverCert, clientCert := echoServer.mustDial(client)
 	if changed, err := server.Reload(); changed || err != nil {
 		t.Errorf("unchanged files were read again: %v, %v", changed, err)
 	}
-	n.renew(server, n.ca, server.Identity, time.Now())
-	n.renew(client, n.ca, client.Identity, time.Now())
+	testNet.renew(server, testNet.ca, server.Identity, time.Now())
+	testNet.renew(client, testNet.ca, client.Identity, time.Now())
 	reload(t, server)
 	reload(t, client)
-	_, nextServer, nextClient := e.mustDial(client)
+	_, nextServer, nextClient := echoServer.mustDial(client)
 	if nextServer.Equal(serverCert) || nextClient.Equal(clientCert) {
-		t.Errorf("the old certificate is still shown: by the listener %v, by the dialler %v", nextServer.Equal(serverCert), nextClient.Equal(clientCert))
+		t.Errorf("the old certificate is still in use: server %v, client %v", nextServer.Equal(serverCert), nextClient.Equal(clientCert))
 	}
-	if err := isOpen(old); err != nil {
+	if err := ping(oldConn); err != nil {
 		t.Errorf("the open connection was closed: %v", err)
 	}
 }
 
 func TestNextConnectionUsesReplacedCA(t *testing.T) {
-	n, other := newNetwork(t), newNetwork(t)
-	server, client := n.credentials("n2"), other.credentials("n1") // the two CAs have the same network name
-	e := newEcho(t, server)
+	testNet, other := newNetwork(t), newNetwork(t)
+	server, client := testNet.credentials("n2"), other.credentials("n1") // the two CAs have the same network name
+	echoServer := newEcho(t, server)
 	trust := func(creds *Credentials, cas ...*Authority) {
 		t.Helper()
 		var bundle []byte
@@ -45,24 +45,24 @@ func TestNextConnectionUsesReplacedCA(t *testing.T) {
 		}
 		reload(t, creds)
 	}
-	if _, err := e.dial(client); err == nil {
+	if _, err := echoServer.dial(client); err == nil {
 		t.Fatal("a certificate of an unknown CA was accepted")
 	}
-	trust(server, n.ca, other.ca)
-	trust(client, other.ca, n.ca)
-	e.mustDial(client)
-	n.renew(server, other.ca, server.Identity, time.Now())
+	trust(server, testNet.ca, other.ca)
+	trust(client, other.ca, testNet.ca)
+	echoServer.mustDial(client)
+	testNet.renew(server, other.ca, server.Identity, time.Now())
 	reload(t, server)
-	n.renew(client, other.ca, client.Identity, time.Now().Add(time.Minute))
+	testNet.renew(client, other.ca, client.Identity, time.Now().Add(time.Minute))
 	reload(t, client)
 	trust(server, other.ca)
-	_, _, clientCert := e.mustDial(client)
-	if _, err := e.dial(n.credentials("n1")); err == nil {
-		t.Errorf("a certificate of the removed CA was accepted, besides %s", clientCert.SerialNumber)
+	_, _, clientCert := echoServer.mustDial(client)
+	if _, err := echoServer.dial(testNet.credentials("n1")); err == nil {
+		t.Errorf("a certificate of the removed CA was accepted (serial of the valid certificate: %s)", clientCert.SerialNumber)
 	}
 }
 
-// encryptedKey begins like a key from openssl genpkey with a passphrase.
+// encryptedKey imitates a passphrase-protected key from openssl genpkey.
 const encryptedKey = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nMIHs\n-----END ENCRYPTED PRIVATE KEY-----\n"
 
 func TestUnusableFilesAreNotLoaded(t *testing.T) {
@@ -95,16 +95,16 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
 			server, client := n.credentials("n2"), n.credentials("n1")
-			e := newEcho(t, server)
-			_, serverCert, _ := e.mustDial(client)
+			echoServer := newEcho(t, server)
+			_, serverCert, _ := echoServer.mustDial(client)
 			if err := c.damage(n, server); err != nil {
 				t.Fatal(err)
 			}
 			if changed, err := server.Reload(); changed || err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("read again %v, %v; want %q", changed, err, c.want)
+				t.Errorf("Reload() = %v, %v; want %q", changed, err, c.want)
 			}
-			if _, now, _ := e.mustDial(client); !now.Equal(serverCert) {
-				t.Error("another certificate is shown")
+			if _, currentCert, _ := echoServer.mustDial(client); !currentCert.Equal(serverCert) {
+				t.Error("the server's certificate changed after a failed reload")
 			}
 		})
 	}
@@ -112,15 +112,15 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 
 // A resumed session would still use the old certificate.
 func TestSessionsAreNotResumed(t *testing.T) {
-	n := newNetwork(t)
-	server, client := n.credentials("n2"), n.credentials("n1")
-	e := newEcho(t, server)
+	testNet := newNetwork(t)
+	server, client := testNet.credentials("n2"), testNet.credentials("n1")
+	echoServer := newEcho(t, server)
 	config := client.ClientTLS(nil)
 	config.ServerName, config.ClientSessionCache = "127.0.0.1", tls.NewLRUClientSessionCache(4)
 	for range 3 {
-		conn, err := tls.Dial("tcp", e.address, config)
+		conn, err := tls.Dial("tcp", echoServer.address, config)
 		if err == nil {
-			err = isOpen(conn)
+			err = ping(conn)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -134,27 +134,27 @@ func TestSessionsAreNotResumed(t *testing.T) {
 
 func TestRenewedCertificateNeedsSameHosts(t *testing.T) {
 	for name, c := range map[string]struct {
-		record, next []string
-		want         string
+		nodeHosts, certHosts []string
+		want                 string
 	}{
 		"the same hosts":     {[]string{"127.0.0.1"}, []string{"127.0.0.1"}, ""},
 		"an additional host": {[]string{"127.0.0.1"}, []string{"n2.example", "127.0.0.1"}, ""},
 		"another host":       {[]string{"127.0.0.1"}, []string{"n2.example"}, "does not name 127.0.0.1, at which the others reach this node"},
 		"a host that was never in the certificate": {[]string{"127.0.0.1", "n2.example"}, []string{"127.0.0.1"}, ""},
-		"a node without a record in the network":   {nil, []string{"n2.example"}, ""},
+		"the node's hosts are unknown":             {nil, []string{"n2.example"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
 			creds := n.credentials("n2")
-			if c.record != nil {
-				creds.SetHosts(c.record)
+			if c.nodeHosts != nil {
+				creds.SetHosts(c.nodeHosts)
 			}
-			cert, key, err := n.ca.Issue(creds.Identity, c.next, time.Now())
+			cert, key, err := n.ca.Issue(creds.Identity, c.certHosts, time.Now())
 			if err = errors.Join(err, os.WriteFile(creds.files.Certificate, cert, 0o600), os.WriteFile(creds.files.Key, key, 0o600)); err != nil {
 				t.Fatal(err)
 			}
 			if changed, err := creds.Reload(); changed != (c.want == "") || !changed && !strings.Contains(err.Error(), c.want) {
-				t.Errorf("taken %v, %v; want %q", changed, err, c.want)
+				t.Errorf("Reload() = %v, %v; want %q", changed, err, c.want)
 			}
 		})
 	}

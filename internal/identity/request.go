@@ -14,16 +14,15 @@ import (
 	"strings"
 )
 
-// Request is a request for a certificate, from the holder of a key. In the subject, O is the
-// institution, OU the role and CN the name, so that openssl can make a request too. Missing parts are
-// empty.
+// Request is a parsed certificate signing request. The institution, role and name come from the
+// subject's O, OU and CN, so that openssl can create requests too. Missing parts are empty.
 type Request struct {
 	Institution, Role, Name string
 	Key                     crypto.PublicKey
 	Fingerprint             Fingerprint
 }
 
-// NewRequest returns a request as PEM PKCS#10.
+// NewRequest returns a PKCS#10 request in PEM.
 func NewRequest(id Identity, key crypto.Signer) ([]byte, error) {
 	subject := pkix.Name{CommonName: id.Name, Organization: []string{id.Institution}, OrganizationalUnit: []string{id.Role}}
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: subject}, key)
@@ -35,11 +34,12 @@ const (
 	pemRequestOld = "NEW CERTIFICATE REQUEST" // as Java's keytool writes it
 )
 
-// keyIdentifier is the only extension that a request may have. It grants nothing.
+// keyIdentifier (Subject Key Identifier) is the only extension allowed in a request, because it
+// grants nothing.
 var keyIdentifier = asn1.ObjectIdentifier{2, 5, 29, 14}
 
-// ParseRequest reads a request, and verifies that its author has the private key. It refuses a request
-// with further extensions, so that nobody signs them unseen.
+// ParseRequest parses a request and verifies its signature. It refuses requests with other
+// extensions, so that nobody approves them unknowingly.
 func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {
@@ -49,8 +49,8 @@ func ParseRequest(text []byte) (*Request, error) {
 		return nil, errors.New("holds no PEM certificate request; make one with: risknet ca request")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
-	if isOtherCurve(err) {
-		return nil, errOtherKey
+	if isUnsupportedCurve(err) {
+		return nil, errUnsupportedKey
 	}
 	if err != nil {
 		return nil, errors.New("holds a certificate request that cannot be read; copy it again")
@@ -67,18 +67,18 @@ func ParseRequest(text []byte) (*Request, error) {
 		}
 	}
 	r := &Request{Name: csr.Subject.CommonName, Key: csr.PublicKey, Fingerprint: sha256.Sum256(csr.RawSubjectPublicKeyInfo)}
-	if r.Institution, err = onlyOne("organization (O)", csr.Subject.Organization); err != nil {
+	if r.Institution, err = singleValue("organization (O)", csr.Subject.Organization); err != nil {
 		return nil, err
 	}
-	r.Role, err = onlyOne("organizational unit (OU), which is the role", csr.Subject.OrganizationalUnit)
+	r.Role, err = singleValue("organizational unit (OU), which is the role", csr.Subject.OrganizationalUnit)
 	return r, err
 }
 
-func onlyOne(what string, list []string) (string, error) {
-	if len(list) > 1 {
-		return "", fmt.Errorf("names more than one %s: %q; name one", what, list)
+func singleValue(attribute string, values []string) (string, error) {
+	if len(values) > 1 {
+		return "", fmt.Errorf("names more than one %s: %q; name one", attribute, values)
 	}
-	return strings.Join(list, ""), nil
+	return strings.Join(values, ""), nil
 }
 
 // LoadKey reads the private key of a certificate, in any of the forms that openssl writes.
@@ -92,13 +92,13 @@ func LoadKey(path string) (crypto.Signer, error) {
 		if signer, ok := key.(crypto.Signer); ok {
 			return signer, nil
 		}
-		if isOtherCurve(err) {
-			return nil, fmt.Errorf("%s %w", path, errOtherKey)
+		if isUnsupportedCurve(err) {
+			return nil, fmt.Errorf("%s %w", path, errUnsupportedKey)
 		}
 		if key, err := x509.ParseECPrivateKey(block.Bytes); err == nil {
 			return key, nil
-		} else if isOtherCurve(err) {
-			return nil, fmt.Errorf("%s %w", path, errOtherKey)
+		} else if isUnsupportedCurve(err) {
+			return nil, fmt.Errorf("%s %w", path, errUnsupportedKey)
 		}
 		if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
 			return key, nil

@@ -63,7 +63,7 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, der []byte) {
 		text := pem.EncodeToMemory(&pem.Block{Type: pemRequest, Bytes: der})
 		if r, err := ParseRequest(text); err == nil && validateNewKey(r.Key) != nil {
-			t.Errorf("a request for the key %T was taken", r.Key)
+			t.Errorf("a request with an unusable key of type %T was accepted", r.Key)
 		}
 	})
 }

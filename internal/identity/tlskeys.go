@@ -11,13 +11,13 @@ import (
 	"strings"
 )
 
-// usableKeys describes the keys that both ends of a connection accept in certificates. TLS 1.3 has no
-// others (RFC 8446, section 4.2.3), and Go verifies no larger RSA key.
+// usableKeys is the advice in errors about unsupported keys. TLS 1.3 has no other key types (RFC
+// 8446, section 4.2.3), and Go does not verify larger RSA keys.
 const usableKeys = "use ECDSA with P-256, P-384 or P-521, Ed25519, or RSA with 2,048 to 8,192 bits"
 
 const minRSABits, maxRSABits = 2048, 8192
 
-// validateKey returns an error for a key that no connection accepts in a certificate.
+// validateKey returns an error if TLS would refuse a certificate with this key.
 func validateKey(key crypto.PublicKey) error {
 	switch key := key.(type) {
 	case ed25519.PublicKey:
@@ -33,7 +33,7 @@ func validateKey(key crypto.PublicKey) error {
 		}
 		return nil
 	}
-	return errOtherKey
+	return errUnsupportedKey
 }
 
 // validateNewKey is validateKey for new certificates. It also refuses weak RSA keys.
@@ -44,10 +44,10 @@ func validateNewKey(key crypto.PublicKey) error {
 	return validateKey(key)
 }
 
-var errOtherKey = errors.New("is for a kind of key that no connection accepts, such as SM2 or secp256k1; " + usableKeys)
+var errUnsupportedKey = errors.New("is for a kind of key that no connection accepts, such as SM2 or secp256k1; " + usableKeys)
 
-// isOtherCurve reports whether package x509 could not read a key because of its unknown elliptic curve. The
-// package has no error value for that, so isOtherCurve compares the text.
-func isOtherCurve(err error) bool {
+// isUnsupportedCurve reports whether package x509 failed on an unknown elliptic curve. It compares
+// the text, because x509 has no error value for this case.
+func isUnsupportedCurve(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "elliptic curve")
 }

@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// A certificate is refused when it is read or issued if no connection accepts its key. All other
-// certificates are accepted.
+// Certificate files and requests must be accepted exactly if a TLS handshake accepts their key
+// type.
 func TestAcceptedKeysMatchTLS(t *testing.T) {
 	authority, err := NewAuthority("testnet", time.Now())
 	if err != nil {
@@ -53,7 +53,7 @@ func TestAcceptedKeysMatchTLS(t *testing.T) {
 				t.Fatal(err)
 			}
 			if gotAccepted := isAcceptedByTLS(t, authority, cert, key); gotAccepted != c.isAccepted {
-				t.Errorf("a connection accepts the certificate: %t", gotAccepted)
+				t.Errorf("unexpected result of the TLS handshake: accepted = %t", gotAccepted)
 			}
 			dir := t.TempDir()
 			files := Files{Certificate: filepath.Join(dir, "tls.pem"), Key: filepath.Join(dir, "tls.key"), Prefix: "tls."}
@@ -64,14 +64,14 @@ func TestAcceptedKeysMatchTLS(t *testing.T) {
 			}
 			_, err = files.ReadPair()
 			if (err == nil) != c.isAccepted || err != nil && !strings.Contains(err.Error(), "tls.certificate: "+files.Certificate+" is for a key on the curve P-224, which no connection accepts; use ECDSA with P-256") {
-				t.Errorf("read from files: %v", err)
+				t.Errorf("unexpected result of ReadPair: %v", err)
 			}
 			request, err := NewRequest(Identity{Institution: "acme", Role: RoleMember, Name: "till"}, c.key)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if _, err := ParseRequest(request); (err == nil) != c.isAccepted {
-				t.Errorf("a request for it: %v", err)
+				t.Errorf("unexpected result of ParseRequest: %v", err)
 			}
 		})
 	}

@@ -30,11 +30,12 @@ func (a Author) Public(i int) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(a.Keys[i].Public().(ed25519.PublicKey))}
 }
 
-// Ledger is the ledger of a network with two members and a hub that has two keys.
+// Ledger is the ledger of a test network with two member institutions and a hub. The hub
+// administers the network and has two keys.
 type Ledger struct {
-	Store   *store.Store // commands are applied to it
+	Store   *store.Store
 	Network risk.Hash
-	At      time.Time // at which commands are signed and applied
+	At      time.Time // the current time of the test
 	Hub     Author
 	Members [2]Author
 
@@ -42,12 +43,13 @@ type Ledger struct {
 	index uint64
 }
 
-// New returns an empty ledger. The test sets Store, and changes At to move the clock.
+// New returns an empty ledger. The caller must set Store, and can change At to move the clock.
 func New(t testing.TB) *Ledger {
 	return &Ledger{t: t, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
-// Found founds the network with the token key of epoch 1, and admits the members.
+// Found creates the network and admits the members. secret is the first key for hashing
+// identifiers.
 func (l *Ledger) Found(secret [32]byte) {
 	l.t.Helper()
 	l.Network = l.Apply(l.Hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
@@ -57,15 +59,16 @@ func (l *Ledger) Found(secret [32]byte) {
 	}
 }
 
-// Apply applies a command, which must be accepted with all of its items, and returns its id.
-func (l *Ledger) Apply(by Author, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
+// Apply signs and applies a command, and returns its id. The test fails if the command or any of
+// its items is refused.
+func (l *Ledger) Apply(author Author, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
 	l.t.Helper()
 	now := l.At.UnixMilli()
-	c := &risk.Command{Network: l.Network, Author: by.ID, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
-	for i := range by.Keys {
-		c.Signers = append(c.Signers, risk.Signer{Reporter: by.ID, Key: by.Public(i).ID(), Algorithm: risk.Ed25519})
+	c := &risk.Command{Network: l.Network, Author: author.ID, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
+	for i := range author.Keys {
+		c.Signers = append(c.Signers, risk.Signer{Reporter: author.ID, Key: author.Public(i).ID(), Algorithm: risk.Ed25519})
 	}
-	signed, err := risk.Sign(c, bodies, by.Keys...)
+	signed, err := risk.Sign(c, bodies, author.Keys...)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -83,8 +86,8 @@ func (l *Ledger) Apply(by Author, p risk.Params, items []risk.Item, bodies []ris
 	return signed.ID()
 }
 
-// Report lists phones for a day, and returns the id of the first listing.
-func (l *Ledger) Report(by Author, level risk.Level, phones ...risk.Token) risk.ListingID {
+// Report blacklists phone numbers for one day, and returns the id of the first listing.
+func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) risk.ListingID {
 	l.t.Helper()
 	var items []risk.Item
 	var bodies []risk.Body
@@ -99,13 +102,13 @@ func (l *Ledger) Report(by Author, level risk.Level, phones ...risk.Token) risk.
 			Expiry: l.At.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()})
 		bodies = append(bodies, body)
 	}
-	l.Apply(by, &risk.Listings{}, items, bodies)
+	l.Apply(author, &risk.Listings{}, items, bodies)
 	return risk.ListingID{Leaf: l.Store.Head().Size - 1}
 }
 
 // Change lifts, suspends or resumes a listing.
-func (l *Ledger) Change(by Author, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
+func (l *Ledger) Change(author Author, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
 	l.t.Helper()
 	body := risk.NewBody(nil)
-	l.Apply(by, &risk.Listings{}, []risk.Item{{Op: op, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body})
+	l.Apply(author, &risk.Listings{}, []risk.Item{{Op: op, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body})
 }

@@ -1,7 +1,7 @@
-// Package quicktests speeds up tests that write much data or start whole nodes.
+// Package quicktests speeds up tests that write a lot of data or start whole nodes.
 //
-// Such tests check that a process can read its files again. A disk would only make the tests slower,
-// so the files are in memory if the machine has enough of it.
+// These tests do not depend on a real disk, so their files are kept in memory if the machine has
+// enough.
 package quicktests
 
 import (
@@ -22,19 +22,18 @@ const (
 	memoryDir    = "/dev/shm" // where Linux keeps files in memory
 	minFreeBytes = 4 << 30    // free bytes needed; each node reserves 64 MiB for its log
 
-	prefix = "rn" // short, because the path of a socket has a limit
-	// gcPercent is the percentage by which the heap grows between two collections, unless GOGC is set. It is high,
-	// because tests use most of their memory only for a short time.
+	prefix = "rn" // short, because socket paths have a length limit
+	// gcPercent is the default for GOGC. It is high, because most of a test's memory is short-lived.
 	gcPercent = 400
 )
 
 // Tests are the tests of a package.
-type Tests struct{ all *testing.M }
+type Tests struct{ m *testing.M }
 
-// New returns the tests that TestMain got, to be run from there.
+// New wraps the argument of TestMain.
 func New(m *testing.M) Tests { return Tests{m} }
 
-// Run runs the tests, and returns the code with which the process has to exit.
+// Run runs the tests and returns the exit code.
 func (t Tests) Run() int {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
@@ -42,9 +41,9 @@ func (t Tests) Run() int {
 	dir, err := useMemoryDir()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "the tests use the disk and take longer:", err)
-		return t.all.Run()
+		return t.m.Run()
 	}
-	code := t.all.Run()
+	code := t.m.Run()
 	if err := os.RemoveAll(dir); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -52,8 +51,7 @@ func (t Tests) Run() int {
 	return code
 }
 
-// useMemoryDir creates a directory in memory, and sets TMPDIR to it, so that the tests create their
-// temporary files there.
+// useMemoryDir creates a directory in memory and points TMPDIR at it.
 func useMemoryDir() (dir string, err error) {
 	free, err := system.FreeBytes(memoryDir)
 	if err != nil {
@@ -93,8 +91,8 @@ func removeLeftovers() error {
 	return nil
 }
 
-// Dir makes a directory for the nodes of a test. Its path is short, because a node creates a socket in the directory,
-// and the path of a socket can have at most 107 bytes.
+// Dir creates a temporary directory for the nodes of a test. Its path is short, because a node
+// creates a socket there, and socket paths are limited to 107 bytes.
 func Dir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "n")

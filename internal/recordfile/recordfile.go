@@ -1,14 +1,13 @@
-// Package recordfile keeps records in one file that a program reads when it starts. New records are
-// appended. When most records are out of date, the program writes a new file. [recordlog] is for
-// records that are too many to keep in memory.
+// Package recordfile stores records in a single append-only file that a program reads in full at
+// startup. When most records are obsolete, the program rewrites the file. For data that does not
+// fit in memory, use [recordlog].
 //
-// The file has one record after the other:
+// Each record is stored as:
 //
-//	u32 bytes | u32 CRC-32 of them | the record
+//	u32 length | u32 CRC-32 of the data | data
 //
-// Read skips damaged bytes up to the next whole record. After a crash, the last record may be cut
-// short, or there may be zeros at the end. Some file systems leave zeros if the crash came before the
-// data was written. They look like empty records.
+// Read skips damaged bytes up to the next intact record. After a crash, the last record may be
+// truncated, or the file system may have left zeros at the end. Zeros look like empty records.
 //
 // [recordlog]: github.com/risknet/risknet/internal/recordlog
 package recordfile
@@ -34,7 +33,7 @@ const (
 	MaxRecord = 6 << 20
 )
 
-// File is open for appending. One goroutine uses it at a time.
+// File is a record file that is open for appending. It is not safe for concurrent use.
 type File struct {
 	file *os.File
 	end  int64
@@ -42,7 +41,7 @@ type File struct {
 	RecordCount int
 }
 
-// Damage is the place at which a file is damaged.
+// Damage describes where a file is damaged.
 type Damage int
 
 const (
@@ -51,8 +50,8 @@ const (
 	DamagedInside        // before its end
 )
 
-// Read passes each whole record of a file to visit. If visit returns an error, the record counts as
-// damaged. A file that does not exist has no records.
+// Read calls visit for each intact record of a file. If visit returns an error, the record counts
+// as damaged. A missing file has no records.
 func Read(path string, visit func(record []byte) error) (Damage, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,10 +66,10 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 		return CutShort, err
 	}
 	reader := bufio.NewReaderSize(file, int(min(info.Size(), frameBytes+MaxRecord)))
-	isDamaged, hasZeros := false, false // since the last record that was whole
+	isDamaged, hasZeros := false, false // since the last intact record
 	for damage := Undamaged; ; {
 		record, err := readRecord(reader)
-		next := frameBytes + len(record)
+		skipBytes := frameBytes + len(record)
 		switch {
 		case errors.Is(err, io.EOF):
 			if isDamaged || hasZeros {
@@ -82,7 +81,7 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 		case err == nil && len(record) == 0 && !isDamaged:
 			hasZeros = true
 		case err != nil || len(record) == 0:
-			isDamaged, next = true, 1 // the next record may begin anywhere
+			isDamaged, skipBytes = true, 1 // the next record may begin anywhere
 		case visit(record) != nil:
 			isDamaged = true
 		default:
@@ -91,7 +90,7 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 			}
 			isDamaged, hasZeros = false, false
 		}
-		if _, err := reader.Discard(next); err != nil {
+		if _, err := reader.Discard(skipBytes); err != nil {
 			return CutShort, err
 		}
 	}
@@ -99,7 +98,8 @@ func Read(path string, visit func(record []byte) error) (Damage, error) {
 
 var errDamaged = errors.New("damaged")
 
-// readRecord returns the record at the current position. It is valid until the next read.
+// readRecord returns the record at the current position without consuming it. The result is valid
+// until the next read.
 func readRecord(reader *bufio.Reader) ([]byte, error) {
 	frame, err := reader.Peek(frameBytes)
 	if len(frame) < frameBytes {
@@ -123,9 +123,9 @@ func readRecord(reader *bufio.Reader) ([]byte, error) {
 	return data[frameBytes:], nil
 }
 
-// Create writes the records to a new file, which replaces the old one. After a crash either the old or
-// the new file is there. If Create returns a file and an error, the new file is in place, but a crash
-// may bring back the old one.
+// Create atomically replaces the file at path with a new file that contains the records. If it
+// returns both a file and an error, the new file is in place, but a crash may bring back the old
+// one.
 func Create(path string, records iter.Seq[[]byte]) (*File, error) {
 	temp, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -138,10 +138,10 @@ func Create(path string, records iter.Seq[[]byte]) (*File, error) {
 		}
 	}
 	if err = errors.Join(err, writer.Flush(), temp.Sync()); err == nil {
-		// If we crash here, the old file remains, and the next Create begins the new one again.
+		// After a crash here, the old file remains, and the next Create overwrites the temporary file.
 		err = os.Rename(path+".new", path)
 	}
-	if err != nil { // so that a full disk gets the space back
+	if err != nil { // remove the temporary file, as the disk may be full
 		return nil, errors.Join(err, temp.Close(), os.Remove(path+".new"))
 	}
 	return f, durable.SyncDir(filepath.Dir(path))
@@ -162,12 +162,12 @@ func (f *File) write(writer io.Writer, record []byte) error {
 	return nil
 }
 
-// Append writes a record after the others. It is on disk after [File.Sync]. If the write fails, for
-// example on a full disk, Append removes the part that was written.
+// Append appends a record. The record is durable only after [File.Sync]. If the write fails, for
+// example on a full disk, Append removes the partial record.
 func (f *File) Append(record []byte) error {
 	err := f.write(io.NewOffsetWriter(f.file, f.end), record)
 	if err != nil {
-		_ = f.file.Truncate(f.end) // if this fails, the next record overwrites the part
+		_ = f.file.Truncate(f.end) // if this fails, the next record overwrites the rest
 	}
 	return err
 }
@@ -178,7 +178,7 @@ func (f *File) Size() int64 { return f.end }
 // Sync waits until the appended records are on disk.
 func (f *File) Sync() error { return f.file.Sync() }
 
-// Close closes the file. It does nothing if the file is nil.
+// Close closes the file. It does nothing if f is nil.
 func (f *File) Close() error {
 	if f == nil {
 		return nil

@@ -42,7 +42,7 @@ func TestDamagedFilesAreRead(t *testing.T) {
 		damage Damage
 	}{
 		"nothing is damaged":           {func(b []byte) []byte { return b }, "one two three", Undamaged},
-		"it is empty":                  {func([]byte) []byte { return nil }, "", Undamaged},
+		"the file is empty":            {func([]byte) []byte { return nil }, "", Undamaged},
 		"the last record is cut short": {func(b []byte) []byte { return b[:len(b)-1] }, "one two", CutShort},
 		"the last length is cut short": {func(b []byte) []byte { return b[:len(b)-11] }, "one two", CutShort},
 		"the middle is damaged":        {func(b []byte) []byte { b[20] ^= 1; return b }, "one three", DamagedInside},
@@ -69,7 +69,8 @@ func TestDamagedFilesAreRead(t *testing.T) {
 	}
 }
 
-// Inboxes wrote such files before this package existed. Their first record is often empty.
+// The node's inbox wrote files in this format before this package existed. Their first record is
+// often empty.
 func TestFormatOfOldInboxesIsRead(t *testing.T) {
 	const old = "0000000000000000" + "000000037a6c86f1" + "6f6e65"
 	data, err := hex.DecodeString(old)
@@ -110,8 +111,6 @@ func TestTooLongRecordIsRefused(t *testing.T) {
 	}
 }
 
-// If a program is killed before it renames the new file, the old file and a part of the new one
-// remain.
 func TestUnfinishedNewFileIsIgnored(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	create(t, path, "one", "two")
@@ -127,7 +126,7 @@ func TestUnfinishedNewFileIsIgnored(t *testing.T) {
 	}
 }
 
-// A record that a full disk has cut short does not hide later records.
+// A partial record, as left by a full disk, must not hide later records.
 func TestIncompleteRecordIsOverwritten(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	f := create(t, path, "one")
@@ -144,7 +143,7 @@ func TestIncompleteRecordIsOverwritten(t *testing.T) {
 	}
 }
 
-// Read ends for every file content. The records that it finds can be written and read again.
+// Read must terminate on any input, and the records that it finds must survive a round trip.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("\x00\x00\x00\x03\x7a\x6c\x86\xf1one"))
@@ -158,7 +157,7 @@ func FuzzRead(f *testing.F) {
 		firstRead, _ := readAll(t, path)
 		create(t, path, firstRead...)
 		if secondRead, damage := readAll(t, path); !slices.Equal(firstRead, secondRead) || damage != Undamaged {
-			t.Errorf("%q were read, and then %q (damage %v)", firstRead, secondRead, damage)
+			t.Errorf("read %q, but %q after a round trip (damage %v)", firstRead, secondRead, damage)
 		}
 	})
 }

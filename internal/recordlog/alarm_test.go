@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A disk that is full for hours raises a few alarms an hour. Another reason raises an alarm
+// Alarms about a disk that stays full become less frequent. A different error still raises an alarm
 // within about a minute.
 func TestFullDiskRaisesFewAlarms(t *testing.T) {
 	var out bytes.Buffer
@@ -22,16 +22,16 @@ func TestFullDiskRaisesFewAlarms(t *testing.T) {
 		for end := now.Add(d); now.Before(end); now = now.Add(10 * time.Second) {
 			l.Append(now.UnixMilli(), [2]uint64{}, []byte("lost"))
 			if l.Flush() == nil {
-				t.Fatal("a full disk took a record")
+				t.Fatal("Flush succeeded on a full disk")
 			}
 		}
 		return strings.Count(out.String(), "records were lost")
 	}
 	if n := loseRecords(time.Hour); n < 3 || n > 7 {
-		t.Errorf("%d alarms in the first hour", n)
+		t.Errorf("got %d alarms in the first hour, want 3 to 7", n)
 	}
 	if n := loseRecords(5 * time.Hour); n < 4 || n > 6 {
-		t.Errorf("%d alarms in five more hours", n)
+		t.Errorf("got %d alarms in the next five hours, want 4 to 6", n)
 	}
 	reason = "input/output error"
 	if n := loseRecords(time.Minute + 10*time.Second); n == 0 {

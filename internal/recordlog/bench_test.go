@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-var benchBytes = flag.Int64("recordlog.bytes", 256<<20, "how many bytes of records the benchmarks of reads look through")
+var benchBytes = flag.Int64("recordlog.bytes", 256<<20, "size of the log in the read benchmarks")
 
-// hash returns a key for a number. The keys of callers are hashes too.
+// hash returns an evenly distributed key, like the keys of real callers.
 func hash(i int64) uint64 { return uint64(i) * 0x9e3779b97f4a7c15 }
 
-const benchData = 600 // bytes of a record
+const benchRecordBytes = 600
 
 // BenchmarkAppend measures how long a caller waits. It does not use the disk: records are taken out of
 // the queue and dropped.
@@ -52,12 +52,12 @@ func BenchmarkWrite(b *testing.B) {
 
 func appendAll(b *testing.B, callers int, add func(i int64, data []byte)) {
 	b.ReportAllocs()
-	b.SetBytes(benchData)
+	b.SetBytes(benchRecordBytes)
 	done := make(chan bool)
 	b.ResetTimer()
 	for caller := range callers {
 		go func() {
-			data := make([]byte, benchData)
+			data := make([]byte, benchRecordBytes)
 			for i := caller; i < b.N; i += callers {
 				add(int64(i), data)
 			}
@@ -72,15 +72,15 @@ func appendAll(b *testing.B, callers int, add func(i int64, data []byte)) {
 func BenchmarkFind(b *testing.B) {
 	l, records := filledLog(b)
 	for name, key := range map[string]func(i int64) uint64{
-		"there":   func(i int64) uint64 { return hash(1 + int64(hash(i)>>1)%records) },
+		"present": func(i int64) uint64 { return hash(1 + int64(hash(i)>>1)%records) },
 		"missing": func(i int64) uint64 { return hash(-1 - i) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			for i := range int64(b.N) {
 				found := 0
 				err := l.Find(b.Context(), key(i), func(Position, int64, []byte) bool { found++; return true })
-				if err != nil || found > 1 || found == 0 && name == "there" {
-					b.Fatalf("%d records are found, %v", found, err)
+				if err != nil || found > 1 || found == 0 && name == "present" {
+					b.Fatalf("found %d records, error %v", found, err)
 				}
 			}
 		})
@@ -95,7 +95,7 @@ func BenchmarkScan(b *testing.B) {
 				found := 0
 				err := l.Scan(b.Context(), 0, records+1, 0, func(Position, int64, []byte) bool { found++; return found < maxRecords })
 				if err != nil || found != maxRecords {
-					b.Fatalf("%d records are found, %v", found, err)
+					b.Fatalf("found %d records, error %v", found, err)
 				}
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*maxRecords), "ns/record")
@@ -106,8 +106,8 @@ func BenchmarkScan(b *testing.B) {
 // filledLog returns a log with the records 1 to n. The time of each record is its number.
 func filledLog(b *testing.B) (l *Log, n int64) {
 	l = open(b, b.TempDir(), Options{})
-	data := make([]byte, benchData)
-	for n*(headBytes+benchData) < *benchBytes {
+	data := make([]byte, benchRecordBytes)
+	for n*(headBytes+benchRecordBytes) < *benchBytes {
 		n++
 		for !l.Append(n, [2]uint64{hash(n)}, data) {
 			if err := l.Flush(); err != nil {

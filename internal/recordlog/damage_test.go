@@ -16,18 +16,18 @@ import (
 	"testing"
 )
 
-const killedVariable = "RISKNET_TEST_KILLED"
+const childDirEnv = "RISKNET_TEST_KILLED"
 
-// A process is killed several times while it appends records. All flushed records are found in their
-// order, and no damage is reported.
+// The test repeatedly kills a child process that appends records. All flushed records must be found
+// in order, and no damage may be reported.
 func TestKilledProcessLosesOnlyUnflushedRecords(t *testing.T) {
-	if dir := os.Getenv(killedVariable); dir != "" {
+	if dir := os.Getenv(childDirEnv); dir != "" {
 		appendForEver(t, dir)
 	}
 	dir, lastFlushed := t.TempDir(), int64(0)
 	for round := range 5 {
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-		cmd.Env = append(os.Environ(), killedVariable+"="+dir)
+		cmd.Env = append(os.Environ(), childDirEnv+"="+dir)
 		out, err := cmd.StdoutPipe()
 		if err == nil {
 			err = cmd.Start()
@@ -38,7 +38,7 @@ func TestKilledProcessLosesOnlyUnflushedRecords(t *testing.T) {
 		lines := bufio.NewScanner(out)
 		for count := 0; count < 10+7*round && lines.Scan(); count++ {
 			if _, err := fmt.Sscan(lines.Text(), &lastFlushed); err != nil {
-				t.Fatalf("the appending process says %q", lines.Text())
+				t.Fatalf("unexpected output from the child process: %q", lines.Text())
 			}
 		}
 		_ = cmd.Process.Kill()
@@ -88,7 +88,7 @@ func TestMissingIndexIsRebuilt(t *testing.T) {
 		"empty":                  func(path string) error { return os.Truncate(path, 0) },
 		"cut short":              func(path string) error { return os.Truncate(path, 700) },
 		"with one byte changed":  func(path string) error { return changeByte(path, 400) },
-		"of other records":       func(path string) error { return os.WriteFile(path, (&index{}).encode(99), 0o600) },
+		"of another segment":     func(path string) error { return os.WriteFile(path, (&index{}).encode(99), 0o600) },
 		"damaged among the keys": func(path string) error { return changeByte(path, -9) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,7 +96,7 @@ func TestMissingIndexIsRebuilt(t *testing.T) {
 			fill(t, l, 1, 600)
 			indexes, _ := filepath.Glob(filepath.Join(l.dir, "*.index"))
 			if len(indexes) < 4 {
-				t.Fatalf("there are %d indexes", len(indexes))
+				t.Fatalf("got %d indexes, want at least 4", len(indexes))
 			}
 			for restart := range 2 {
 				for _, path := range indexes {
@@ -111,7 +111,7 @@ func TestMissingIndexIsRebuilt(t *testing.T) {
 					requireRecords(t, fmt.Sprintf("record %d", at), find(t, l, uint64(at)), foundRecord{at, fmt.Sprintf("%01000d", at)})
 				}
 				if n := len(scan(t, l, 0, 1000)); n != 599 {
-					t.Errorf("a scan finds %d records, not 599", n)
+					t.Errorf("Scan found %d records, want 599", n)
 				}
 			}
 		})
@@ -119,19 +119,19 @@ func TestMissingIndexIsRebuilt(t *testing.T) {
 }
 
 // changeByte changes a byte of a file. A negative offset counts from the end.
-func changeByte(path string, at int) error {
+func changeByte(path string, offset int) error {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	if at < 0 {
-		at += len(b)
+	if offset < 0 {
+		offset += len(b)
 	}
-	b[at] ^= 1
+	b[offset] ^= 1
 	return os.WriteFile(path, b, 0o600)
 }
 
-func TestDamageLosesOnlyHitRecords(t *testing.T) {
+func TestDamageLosesOnlyDamagedRecords(t *testing.T) {
 	var log strings.Builder
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	fill(t, l, 1, 600)
@@ -143,12 +143,12 @@ func TestDamageLosesOnlyHitRecords(t *testing.T) {
 	for range 2 {
 		records := scan(t, l, 0, 1000)
 		if slices.ContainsFunc(records, func(s foundRecord) bool { return s.at == 4 || s.at == 8 }) || len(records) != 597 {
-			t.Errorf("a scan finds %d records, not 597", len(records))
+			t.Errorf("Scan found %d records, want 597", len(records))
 		}
 		requireRecords(t, "a damaged record", find(t, l, 4))
 		requireRecords(t, "the next record", find(t, l, 5), foundRecord{5, fmt.Sprintf("%01000d", 5)})
 		if n := strings.Count(log.String(), "is damaged"); n != 1 {
-			t.Errorf("the log has %d alarms: %s", n, log.String())
+			t.Errorf("got %d alarms, want 1: %s", n, log.String())
 		}
 		log.Reset()
 		l = reopen(t, l)
@@ -163,25 +163,25 @@ func TestTruncatedSegmentRaisesAlarm(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = reopen(t, l)
-	requireRecords(t, "the last that is left", find(t, l, 10), foundRecord{10, fmt.Sprintf("%01000d", 10)})
-	requireRecords(t, "one that is gone", find(t, l, 11))
+	requireRecords(t, "the last remaining record", find(t, l, 10), foundRecord{10, fmt.Sprintf("%01000d", 10)})
+	requireRecords(t, "a truncated record", find(t, l, 11))
 	if n := strings.Count(log.String(), "its end is missing"); n != 1 {
-		t.Errorf("the log has %d alarms: %s", n, log.String())
+		t.Errorf("got %d alarms, want 1: %s", n, log.String())
 	}
 }
 
-// FuzzDamagedSegment changes bytes of a segment, and cuts off its end. Each three bytes of edits are an
-// offset and the new value there. All undamaged records must be found, and nothing else may be taken for a record.
+// FuzzDamagedSegment changes bytes of a segment and truncates it. Each edit takes three bytes: a
+// 16-bit offset and the new value. The reader must find exactly the undamaged records.
 func FuzzDamagedSegment(f *testing.F) {
 	l := open(f, f.TempDir(), Options{})
-	var embedded []byte // a whole record within the data of another must not be found
+	var embedded []byte // a record nested in another's data must not be found
 	for i := range int64(40) {
 		data := append(bytes.Repeat([]byte{byte(i), 0, frameMark}, int(i*i%20)), embedded...)
 		l.Append(i, [2]uint64{hash(i), uint64(i)}, data)
 		if i%8 == 0 {
 			embedded = make([]byte, headBytes+len(data))
-			putFrame(embedded, i, [2]uint64{}, data)
-			signFrame(embedded, positionOf(1, 100))
+			encodeFrame(embedded, i, [2]uint64{}, data)
+			setChecksums(embedded, positionOf(1, 100))
 			embedded = embedded[:min(len(embedded), 200)]
 		}
 	}
@@ -192,7 +192,7 @@ func FuzzDamagedSegment(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	written := readAll(intactSegment)
+	written := parseSegment(intactSegment)
 	if len(written) != 40 {
 		f.Fatalf("%d records are found in the whole segment", len(written))
 	}
@@ -205,7 +205,7 @@ func FuzzDamagedSegment(f *testing.F) {
 			damaged[(int(edits[0])<<8|int(edits[1]))%len(intactSegment)] = edits[2]
 		}
 		damaged = damaged[:max(0, len(damaged)-int(truncatedBytes))]
-		found := readAll(damaged)
+		found := parseSegment(damaged)
 		for _, r := range written {
 			if r.end > int64(len(damaged)) || !bytes.Equal(damaged[r.start:r.end], intactSegment[r.start:r.end]) {
 				continue
@@ -221,7 +221,7 @@ func FuzzDamagedSegment(f *testing.F) {
 	})
 }
 
-func readAll(segment []byte) (records []record) {
+func parseSegment(segment []byte) (records []record) {
 	r := &reader{from: bytes.NewReader(segment), number: 1, size: int64(len(segment)), ahead: 100}
 	for next := int64(segmentHeadBytes); ; {
 		found, ok := r.next(next)
@@ -241,11 +241,11 @@ type failingReader struct {
 	failures           int
 }
 
-func (f *failingReader) ReadAt(b []byte, at int64) (int, error) {
-	n := copy(b, f.data[at:])
-	if at < f.failEnd && at+int64(n) > f.failStart {
+func (f *failingReader) ReadAt(b []byte, offset int64) (int, error) {
+	n := copy(b, f.data[offset:])
+	if offset < f.failEnd && offset+int64(n) > f.failStart {
 		f.failures++
-		return int(max(0, f.failStart-at)), errors.New("input/output error")
+		return int(max(0, f.failStart-offset)), errors.New("input/output error")
 	}
 	if n < len(b) {
 		return n, io.EOF

@@ -1,6 +1,6 @@
 // Package recordlog is an append-only log of records on disk. It accepts many thousand records a
 // second without delaying its callers, and finds records by key and by time. It removes the oldest
-// records when they are too old or need too much disk space. The data of a record can be any bytes.
+// records when they are too old or need too much disk space. A record can contain arbitrary bytes.
 //
 // The log does not sync its files. If the process is killed, the records of the last milliseconds are
 // lost. If the machine stops, the records of the last seconds are lost. Reads verify checksums, so a
@@ -10,7 +10,7 @@
 //
 // A log is a directory of segments. Records are appended to the newest segment, which is sealed when
 // it is large or old enough. Only whole segments are removed, so records can stay on disk for up to an
-// eighth longer than [Options.Retention]. Reads leave out records that are older than Keep. All numbers are
+// eighth longer than [Options.Retention]. Reads leave out records that are past their retention. All numbers are
 // little-endian, and all checksums are CRC-32C.
 //
 // NUMBER.records is a segment: a head of 16 bytes, then the records.
@@ -18,7 +18,7 @@
 //	head     8  "rnrecord"
 //	         4  version of the format: 1
 //	         4  checksum of the 12 bytes before
-//	record   4  checksum of the next 32 bytes; it begins with the record's position
+//	record   4  checksum of the next 32 bytes; seeded with the record's position
 //	         4  length of the data; its highest byte is 0xb7
 //	         8  time, Unix milliseconds
 //	        16  two keys; 0 means no key
@@ -26,9 +26,9 @@
 //	            the data
 //
 // The position of a record is part of its checksum. So a reader can find the next whole record after
-// damaged bytes, and never takes bytes within the data of a record for another record.
+// damaged bytes, and never mistakes bytes within the data of a record for another record.
 //
-// NUMBER.index belongs to a sealed segment and can be made again from it.
+// NUMBER.index is the index of a sealed segment and can be rebuilt from the segment.
 //
 //	head     8  "rnrecidx"
 //	         4  version of the format: 1
@@ -41,5 +41,5 @@
 //	page        up to 341 entries, and their checksum in 4 bytes
 //	entry   12  key, and where its record begins; sorted by both
 //
-// Keys are hashes, so a look-up computes on which page a key must lie and reads one or two.
+// Keys are hashes, so a lookup can estimate the page of a key and reads only one or two pages.
 package recordlog

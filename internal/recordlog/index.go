@@ -10,26 +10,26 @@ import (
 // blockBytes is the approximate size of a block in bytes. A scan reads one block at a time.
 const blockBytes = 64 << 10
 
-// block is a group of successive records, with the times of the oldest and the newest.
+// block is a run of consecutive records: their byte range and their time range.
 type block struct {
 	start, end     uint32
 	oldest, newest int64
 }
 
-// index finds the records of one segment. Keys and starts only grow, so a copy of the index that was
-// made under the lock can be read without it.
+// index is the in-memory index of one segment. keys and starts are append-only, so a snapshot taken
+// under the log's lock can be read without the lock.
 type index struct {
 	summary
 	keys   []uint64
-	starts []uint32 // offset of the record, for each element of keys
+	starts []uint32 // starts[i] is the offset of the record with keys[i]
 	blocks []block
-	links  *links // nil until the open segment is read
+	links  *links // hash table; nil until the first snapshot
 }
 
-// summary has the number of records in a segment, and their oldest and newest time.
+// summary holds the number and the time range of a segment's records.
 type summary struct {
 	records        int
-	oldest, newest int64 // if there are records
+	oldest, newest int64 // valid only if records > 0
 }
 
 // entry is a key and the offset of its record.
@@ -38,22 +38,22 @@ type entry struct {
 	start uint32
 }
 
-func (x *index) add(start, end int64, at int64, keys [2]uint64) {
+func (x *index) add(start, end int64, timestamp int64, keys [2]uint64) {
 	if x.records == 0 {
 		x.oldest, x.newest = math.MaxInt64, math.MinInt64
 	}
 	x.records++
-	x.oldest, x.newest = min(x.oldest, at), max(x.newest, at)
+	x.oldest, x.newest = min(x.oldest, timestamp), max(x.newest, timestamp)
 	for i, key := range keys {
 		if key != 0 && (i == 0 || key != keys[0]) {
 			x.keys, x.starts = append(x.keys, key), append(x.starts, uint32(start))
 		}
 	}
 	if n := len(x.blocks); n == 0 || start-int64(x.blocks[n-1].start) >= blockBytes {
-		x.blocks = append(x.blocks, block{start: uint32(start), oldest: at, newest: at})
+		x.blocks = append(x.blocks, block{start: uint32(start), oldest: timestamp, newest: timestamp})
 	}
 	last := &x.blocks[len(x.blocks)-1]
-	last.end, last.oldest, last.newest = uint32(end), min(last.oldest, at), max(last.newest, at)
+	last.end, last.oldest, last.newest = uint32(end), min(last.oldest, timestamp), max(last.newest, timestamp)
 }
 
 // snapshot returns a copy that can be read while records are added.
@@ -66,57 +66,57 @@ func (x *index) snapshot() *index {
 	return &copied
 }
 
-// find returns the offsets of the records with a key, in their order.
+// find returns the offsets of the records with a key, in ascending order.
 func (x *index) find(key uint64) ([]uint32, error) {
-	var found []uint32
-	linked := 0
+	var offsets []uint32
+	hashedCount := 0
 	if x.links != nil {
-		found, linked = x.links.find(x.keys, key)
-		for i, at := range found {
-			found[i] = x.starts[at]
+		offsets, hashedCount = x.links.find(x.keys, key)
+		for i, entryIndex := range offsets {
+			offsets[i] = x.starts[entryIndex]
 		}
 	}
-	for i, k := range x.keys[linked:] {
+	for i, k := range x.keys[hashedCount:] {
 		if k == key {
-			found = append(found, x.starts[linked+i])
+			offsets = append(offsets, x.starts[hashedCount+i])
 		}
 	}
-	return found, nil
+	return offsets, nil
 }
 
 func (x *index) allBlocks() ([]block, error) { return x.blocks, nil }
 
-// sorted returns the entries sorted by key and offset. Keys are hashes, so their highest bits show
-// nearly where each belongs. Only entries with the same highest bits have to be compared.
+// sorted returns the entries sorted by key and offset. Keys are hashes, so it distributes them into
+// buckets by their highest bits and then sorts each small bucket.
 func (x *index) sorted() []entry {
 	n := len(x.keys)
 	if n == 0 {
 		return nil
 	}
 	shift := 64 - bits.Len(uint(n))
-	ends := make([]uint32, 1<<bits.Len(uint(n)))
+	bucketEnds := make([]uint32, 1<<bits.Len(uint(n)))
 	for _, key := range x.keys {
-		ends[key>>shift]++
+		bucketEnds[key>>shift]++
 	}
 	var sum uint32
-	for i, count := range ends {
-		ends[i] = sum
+	for i, count := range bucketEnds {
+		bucketEnds[i] = sum
 		sum += count
 	}
-	all := make([]entry, n)
+	result := make([]entry, n)
 	for i, key := range x.keys {
-		to := &ends[key>>shift]
-		all[*to] = entry{key, x.starts[i]}
-		*to++
+		next := &bucketEnds[key>>shift]
+		result[*next] = entry{key, x.starts[i]}
+		*next++
 	}
 	var begin uint32
-	for _, end := range ends {
+	for _, end := range bucketEnds {
 		if end-begin > 1 {
-			slices.SortFunc(all[begin:end], func(a, b entry) int {
+			slices.SortFunc(result[begin:end], func(a, b entry) int {
 				return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.start, b.start))
 			})
 		}
 		begin = end
 	}
-	return all
+	return result
 }

@@ -20,10 +20,10 @@ const (
 )
 
 var (
-	// errIndex means that the index has to be made again.
-	errIndex = errors.New("the index is damaged or of another segment")
-	// errShort means that the index covers more bytes than its segment has.
-	errShort = errors.New("its end is missing")
+	// errBadIndex means that the index must be rebuilt.
+	errBadIndex = errors.New("the index is damaged or of another segment")
+	// errTruncatedSegment means that the segment is shorter than its index says.
+	errTruncatedSegment = errors.New("its end is missing")
 )
 
 // bytes returns the length of the index file.
@@ -38,47 +38,48 @@ func indexFileBytes(entries, blocks int) int64 {
 func (x *index) encode(size int64) []byte {
 	b := make([]byte, 0, x.bytes())
 	b = append(b, indexMagic...)
-	b = order.AppendUint32(b, indexVersion)
-	b = order.AppendUint64(b, uint64(size))
-	b = order.AppendUint32(b, uint32(x.records))
-	b = order.AppendUint32(b, uint32(len(x.keys)))
-	b = order.AppendUint32(b, uint32(len(x.blocks)))
-	b = order.AppendUint64(b, uint64(x.oldest))
-	b = order.AppendUint64(b, uint64(x.newest))
-	b = appendSum(b, 0)
+	b = byteOrder.AppendUint32(b, indexVersion)
+	b = byteOrder.AppendUint64(b, uint64(size))
+	b = byteOrder.AppendUint32(b, uint32(x.records))
+	b = byteOrder.AppendUint32(b, uint32(len(x.keys)))
+	b = byteOrder.AppendUint32(b, uint32(len(x.blocks)))
+	b = byteOrder.AppendUint64(b, uint64(x.oldest))
+	b = byteOrder.AppendUint64(b, uint64(x.newest))
+	b = appendChecksum(b, 0)
 	begin := len(b)
-	for _, k := range x.blocks {
-		b = order.AppendUint32(b, k.start)
-		b = order.AppendUint32(b, k.end)
-		b = order.AppendUint64(b, uint64(k.oldest))
-		b = order.AppendUint64(b, uint64(k.newest))
+	for _, item := range x.blocks {
+		b = byteOrder.AppendUint32(b, item.start)
+		b = byteOrder.AppendUint32(b, item.end)
+		b = byteOrder.AppendUint64(b, uint64(item.oldest))
+		b = byteOrder.AppendUint64(b, uint64(item.newest))
 	}
-	b = appendSum(b, begin)
-	for all := x.sorted(); len(all) > 0; {
+	b = appendChecksum(b, begin)
+	for remaining := x.sorted(); len(remaining) > 0; {
 		begin = len(b)
-		n := min(len(all), pageEntries)
-		for _, e := range all[:n] {
-			b = order.AppendUint64(b, e.key)
-			b = order.AppendUint32(b, e.start)
+		n := min(len(remaining), pageEntries)
+		for _, e := range remaining[:n] {
+			b = byteOrder.AppendUint64(b, e.key)
+			b = byteOrder.AppendUint32(b, e.start)
 		}
-		b = appendSum(b, begin)
-		all = all[n:]
+		b = appendChecksum(b, begin)
+		remaining = remaining[n:]
 	}
 	return b
 }
 
-func appendSum(b []byte, begin int) []byte {
-	return order.AppendUint32(b, crc32.Checksum(b[begin:], castagnoli))
+func appendChecksum(b []byte, begin int) []byte {
+	return byteOrder.AppendUint32(b, crc32.Checksum(b[begin:], castagnoli))
 }
 
-// readSummed reads data that ends with its checksum, and returns the data without it.
-func readSummed(from io.ReaderAt, at int64, into []byte) ([]byte, error) {
-	if _, err := from.ReadAt(into, at); err != nil {
-		return nil, fmt.Errorf("%w: %w", errIndex, err)
+// readWithChecksum fills buf, verifies the checksum at its end, and returns the data before the
+// checksum.
+func readWithChecksum(r io.ReaderAt, offset int64, buf []byte) ([]byte, error) {
+	if _, err := r.ReadAt(buf, offset); err != nil {
+		return nil, fmt.Errorf("%w: %w", errBadIndex, err)
 	}
-	data := into[:len(into)-sumBytes]
-	if order.Uint32(into[len(data):]) != crc32.Checksum(data, castagnoli) {
-		return nil, errIndex
+	data := buf[:len(buf)-sumBytes]
+	if byteOrder.Uint32(buf[len(data):]) != crc32.Checksum(data, castagnoli) {
+		return nil, errBadIndex
 	}
 	return data, nil
 }
@@ -92,100 +93,99 @@ type indexFile struct {
 	page [pageBytes]byte
 }
 
-// openIndex reads the head of an index, which must be for a segment of this size.
-func openIndex(from io.ReaderAt, size int64) (*indexFile, error) {
-	f := &indexFile{from: from}
-	b, err := readSummed(from, 0, f.page[:indexHeadBytes])
+// openIndex reads the header of an index and verifies that it matches a segment of this size.
+func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
+	f := &indexFile{from: r}
+	b, err := readWithChecksum(r, 0, f.page[:indexHeadBytes])
 	if err != nil {
 		return nil, err
 	}
-	switch covers := int64(order.Uint64(b[12:])); {
-	case string(b[:8]) != indexMagic || order.Uint32(b[8:]) != indexVersion || covers < size:
-		return nil, errIndex
-	case covers > size:
-		return nil, errShort
+	switch indexedSize := int64(byteOrder.Uint64(b[12:])); {
+	case string(b[:8]) != indexMagic || byteOrder.Uint32(b[8:]) != indexVersion || indexedSize < size:
+		return nil, errBadIndex
+	case indexedSize > size:
+		return nil, errTruncatedSegment
 	}
-	f.records, f.entries, f.blocks = int(order.Uint32(b[20:])), int(order.Uint32(b[24:])), int(order.Uint32(b[28:]))
-	f.oldest, f.newest = int64(order.Uint64(b[32:])), int64(order.Uint64(b[40:]))
+	f.records, f.entries, f.blocks = int(byteOrder.Uint32(b[20:])), int(byteOrder.Uint32(b[24:])), int(byteOrder.Uint32(b[28:]))
+	f.oldest, f.newest = int64(byteOrder.Uint64(b[32:])), int64(byteOrder.Uint64(b[40:]))
 	return f, nil
 }
 
 func (f *indexFile) allBlocks() ([]block, error) {
-	b, err := readSummed(f.from, indexHeadBytes, make([]byte, f.blocks*blockRowBytes+sumBytes))
+	b, err := readWithChecksum(f.from, indexHeadBytes, make([]byte, f.blocks*blockRowBytes+sumBytes))
 	if err != nil {
 		return nil, err
 	}
 	blocks := make([]block, f.blocks)
 	for i := range blocks {
 		row := b[i*blockRowBytes:]
-		blocks[i] = block{start: order.Uint32(row), end: order.Uint32(row[4:]),
-			oldest: int64(order.Uint64(row[8:])), newest: int64(order.Uint64(row[16:]))}
+		blocks[i] = block{start: byteOrder.Uint32(row), end: byteOrder.Uint32(row[4:]),
+			oldest: int64(byteOrder.Uint64(row[8:])), newest: int64(byteOrder.Uint64(row[16:]))}
 	}
 	return blocks, nil
 }
 
-// read reads a page of entries.
 func (f *indexFile) read(page int) (entries, error) {
 	n := min(pageEntries, f.entries-page*pageEntries)
-	at := int64(indexHeadBytes+f.blocks*blockRowBytes+sumBytes) + int64(page)*pageBytes
-	return readSummed(f.from, at, f.page[:n*entryBytes+sumBytes])
+	offset := int64(indexHeadBytes+f.blocks*blockRowBytes+sumBytes) + int64(page)*pageBytes
+	return readWithChecksum(f.from, offset, f.page[:n*entryBytes+sumBytes])
 }
 
 // entries are the encoded entries of a page.
 type entries []byte
 
 func (e entries) len() int           { return len(e) / entryBytes }
-func (e entries) key(i int) uint64   { return order.Uint64(e[i*entryBytes:]) }
-func (e entries) start(i int) uint32 { return order.Uint32(e[i*entryBytes+8:]) }
+func (e entries) key(i int) uint64   { return byteOrder.Uint64(e[i*entryBytes:]) }
+func (e entries) start(i int) uint32 { return byteOrder.Uint32(e[i*entryBytes+8:]) }
 
-// find returns the offsets of the records with a key, in their order. It first reads the page that
-// would have the key if keys were spread evenly, then pages beside it, and after that it uses binary
-// search. So it also finds keys that are not hashes.
+// find returns the offsets of the records with a key, in ascending order. It starts at the page
+// where the key would be if keys were evenly distributed, and then tries the neighbouring pages.
+// After that it falls back to binary search, so it also works for keys that are not hashes.
 func (f *indexFile) find(key uint64) ([]uint32, error) {
 	if f.entries == 0 {
 		return nil, nil
 	}
 	rank, _ := bits.Mul64(key, uint64(f.entries))
-	// If any page ends with this key or a higher one, the first such page is in low..high.
+	// The target is the first page whose last key is >= key. If it exists, it is in low..high.
 	low, high := 0, (f.entries-1)/pageEntries
-	for at, reads := int(rank)/pageEntries, 1; ; reads++ {
-		page, err := f.read(at)
+	for pageIndex, reads := int(rank)/pageEntries, 1; ; reads++ {
+		page, err := f.read(pageIndex)
 		if err != nil {
 			return nil, err
 		}
-		near := at - 1
+		neighbour := pageIndex - 1
 		switch {
 		case page.key(page.len()-1) < key:
-			if at == high {
+			if pageIndex == high {
 				return nil, nil
 			}
-			low, near = at+1, at+1
-		case at > low && page.key(0) >= key:
-			high = at
+			low, neighbour = pageIndex+1, pageIndex+1
+		case pageIndex > low && page.key(0) >= key:
+			high = pageIndex
 		default:
-			return f.collect(key, at, page)
+			return f.collect(key, pageIndex, page)
 		}
-		if at = near; reads > 2 {
-			at = (low + high) / 2
+		if pageIndex = neighbour; reads > 2 {
+			pageIndex = (low + high) / 2
 		}
 	}
 }
 
-// collect returns the offsets for a key, from a page on.
-func (f *indexFile) collect(key uint64, at int, page entries) (found []uint32, err error) {
+// collect returns the offsets for a key, starting at the given page.
+func (f *indexFile) collect(key uint64, pageIndex int, page entries) (offsets []uint32, err error) {
 	for {
 		for i := range page.len() {
-			switch k := page.key(i); {
-			case k == key:
-				found = append(found, page.start(i))
-			case k > key:
-				return found, nil
+			switch item := page.key(i); {
+			case item == key:
+				offsets = append(offsets, page.start(i))
+			case item > key:
+				return offsets, nil
 			}
 		}
-		if at++; at*pageEntries >= f.entries {
-			return found, nil
+		if pageIndex++; pageIndex*pageEntries >= f.entries {
+			return offsets, nil
 		}
-		if page, err = f.read(at); err != nil {
+		if page, err = f.read(pageIndex); err != nil {
 			return nil, err
 		}
 	}

@@ -6,57 +6,58 @@ import (
 	"sync"
 )
 
-// linkCost is the cost of linking an entry, in comparisons of keys.
+// linkCost is the cost of inserting an entry into the hash table, in key comparisons.
 const linkCost = 16
 
-// links is a hash table of the entries of an open segment. At first a look-up compares all keys, so
-// that appending records costs nothing extra. When these comparisons have cost as much as the table
-// would, the table is made.
+// links is a chained hash table over the keys of the open segment. It is filled lazily, so that
+// appends cost nothing extra. Lookups scan the remaining keys linearly until the scans have cost as
+// much as inserting those keys would.
 type links struct {
-	mu             sync.Mutex
-	lastEntries    []uint32 // for a hash of keys: 1 + index of the last entry; 0 for none
-	earlierEntries []uint32 // for each linked entry: 1 + index of its link; 0 for none
-	comparedKeys   int      // keys of unlinked entries compared since the last linking
-	work           int      // cost of all comparisons and links, for tests
+	mu           sync.Mutex
+	buckets      []uint32 // 1 + index of each bucket's last entry; 0 if empty
+	previous     []uint32 // 1 + index of the previous entry in the bucket, or 0
+	comparedKeys int      // keys scanned linearly since the last insertion
+	work         int      // total cost of comparisons and insertions, for tests
 }
 
-// find returns the indexes of a key among the linked entries, and the number of linked entries.
+// find returns the indexes of key among the inserted entries, and the number of those entries. The
+// caller must scan keys[linkedCount:] itself.
 func (l *links) find(keys []uint64, key uint64) (indexes []uint32, linkedCount int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if rest := len(keys) - len(l.earlierEntries); rest > 0 && l.comparedKeys >= linkCost*rest {
+	if pending := len(keys) - len(l.previous); pending > 0 && l.comparedKeys >= linkCost*pending {
 		l.add(keys)
 	}
-	if len(l.lastEntries) > 0 {
-		for next := l.lastEntries[l.slot(key)]; next != 0; next = l.earlierEntries[next-1] {
+	if len(l.buckets) > 0 {
+		for next := l.buckets[l.slot(key)]; next != 0; next = l.previous[next-1] {
 			l.work++
-			if at := next - 1; int(at) < len(keys) && keys[at] == key { // another read may have linked newer entries
-				indexes = append(indexes, at)
+			if i := next - 1; int(i) < len(keys) && keys[i] == key { // a newer snapshot may have inserted more entries
+				indexes = append(indexes, i)
 			}
 		}
 	}
 	slices.Reverse(indexes)
-	linkedCount = min(len(l.earlierEntries), len(keys))
+	linkedCount = min(len(l.previous), len(keys))
 	l.comparedKeys += len(keys) - linkedCount
 	l.work += len(keys) - linkedCount
 	return indexes, linkedCount
 }
 
-// add links the entries that are not linked yet.
+// add inserts the keys that are not in the table yet.
 func (l *links) add(keys []uint64) {
-	if len(keys) > len(l.lastEntries) {
-		l.lastEntries, l.earlierEntries = make([]uint32, 1<<bits.Len(uint(len(keys)))), l.earlierEntries[:0]
+	if len(keys) > len(l.buckets) {
+		l.buckets, l.previous = make([]uint32, 1<<bits.Len(uint(len(keys)))), l.previous[:0]
 	}
-	l.work += linkCost * (len(keys) - len(l.earlierEntries))
-	l.earlierEntries = slices.Grow(l.earlierEntries, len(keys)-len(l.earlierEntries))
-	for _, key := range keys[len(l.earlierEntries):] {
-		last := &l.lastEntries[l.slot(key)]
-		l.earlierEntries = append(l.earlierEntries, *last)
-		*last = uint32(len(l.earlierEntries))
+	l.work += linkCost * (len(keys) - len(l.previous))
+	l.previous = slices.Grow(l.previous, len(keys)-len(l.previous))
+	for _, key := range keys[len(l.previous):] {
+		last := &l.buckets[l.slot(key)]
+		l.previous = append(l.previous, *last)
+		*last = uint32(len(l.previous))
 	}
 	l.comparedKeys = 0
 }
 
 func (l *links) slot(key uint64) uint64 {
-	return key * 0x9e3779b97f4a7c15 >> (1 + bits.LeadingZeros64(uint64(len(l.lastEntries))))
+	return key * 0x9e3779b97f4a7c15 >> (1 + bits.LeadingZeros64(uint64(len(l.buckets))))
 }

@@ -14,25 +14,25 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model has the expected records of a log, and the log itself.
+// model pairs a log with the records that it should contain.
 type model struct {
 	log     *Log
 	options Options
 	now     time.Time
 	appends int
 
-	records []keptRecord // on disk, oldest first
-	waiting []keptRecord
+	records []modelRecord // on disk, oldest first
+	waiting []modelRecord
 }
 
-type keptRecord struct {
+type modelRecord struct {
 	p    Position
 	at   int64
 	keys [2]uint64
 	data string
 }
 
-func (k keptRecord) end() int64 { return k.p.offset() + headBytes + int64(len(k.data)) }
+func (k modelRecord) end() int64 { return k.p.offset() + headBytes + int64(len(k.data)) }
 
 func (m *model) open(t *rapid.T, dir string) {
 	var err error
@@ -44,7 +44,7 @@ func (m *model) open(t *rapid.T, dir string) {
 func (m *model) append(t *rapid.T) {
 	for range rapid.IntRange(1, 20).Draw(t, "records") {
 		m.appends++
-		r := keptRecord{
+		r := modelRecord{
 			at:   m.now.UnixMilli() - int64(rapid.IntRange(0, 300).Draw(t, "late")),
 			keys: [2]uint64{rapid.Uint64Range(0, 3).Draw(t, "key"), rapid.Uint64().Draw(t, "hash") | 1<<40},
 			data: fmt.Sprintf("%d %s", m.appends, rapid.StringN(0, 100, 400).Draw(t, "data")),
@@ -56,7 +56,7 @@ func (m *model) append(t *rapid.T) {
 	}
 }
 
-// flush flushes the log, and reads the positions of the records that were waiting.
+// flush flushes the log and records the positions of the new records.
 func (m *model) flush(t *rapid.T) {
 	if err := m.log.Flush(); err != nil {
 		t.Fatal(err)
@@ -71,17 +71,17 @@ func (m *model) flush(t *rapid.T) {
 		return i > 0
 	})
 	if err != nil || i > 0 {
-		t.Fatalf("%d records of %d are not found behind a flush, %v", i, len(m.waiting), err)
+		t.Fatalf("%d records of %d are missing after a flush, %v", i, len(m.waiting), err)
 	}
 	m.records, m.waiting = append(m.records, m.waiting...), nil
 }
 
-// dropRemovedRecords removes the records that the log has removed. The test fails if the log had no
-// reason to remove them.
+// dropRemovedRecords removes the records of deleted segments from the model. The test fails if a
+// segment was deleted too early.
 func (m *model) dropRemovedRecords(t *rapid.T) {
 	bytes := m.log.Stats().Bytes
 	if bytes > m.options.MaxBytes {
-		t.Fatalf("the log takes %d bytes of %d", bytes, m.options.MaxBytes)
+		t.Fatalf("the log uses %d bytes with a limit of %d", bytes, m.options.MaxBytes)
 	}
 	newest := map[uint32]int64{}
 	for _, r := range m.records {
@@ -92,20 +92,20 @@ func (m *model) dropRemovedRecords(t *rapid.T) {
 			continue
 		}
 		if at >= m.log.oldestReadable() && bytes < m.options.MaxBytes/2 {
-			t.Fatalf("segment %d was removed while the log takes %d bytes of %d", number, bytes, m.options.MaxBytes)
+			t.Fatalf("segment %d was removed while the log uses %d bytes with a limit of %d", number, bytes, m.options.MaxBytes)
 		}
-		m.records = slices.DeleteFunc(m.records, func(r keptRecord) bool { return r.p.segment() == number })
+		m.records = slices.DeleteFunc(m.records, func(r modelRecord) bool { return r.p.segment() == number })
 	}
 }
 
-// expected returns the records that a read has to find, the newest first.
-func (m *model) expected(ok func(keptRecord) bool) (all []keptRecord) {
+// expected returns the records that a read must return, newest first.
+func (m *model) expected(matches func(modelRecord) bool) (matching []modelRecord) {
 	for _, r := range slices.Backward(m.records) {
-		if r.at >= m.log.oldestReadable() && ok(r) {
-			all = append(all, r)
+		if r.at >= m.log.oldestReadable() && matches(r) {
+			matching = append(matching, r)
 		}
 	}
-	return all
+	return matching
 }
 
 func (m *model) find(t *rapid.T) {
@@ -113,9 +113,9 @@ func (m *model) find(t *rapid.T) {
 	m.dropRemovedRecords(t)
 	key := rapid.Uint64Range(1, 3).Draw(t, "key")
 	if len(m.records) > 0 && rapid.Bool().Draw(t, "by hash") {
-		key = rapid.SampledFrom(m.records).Draw(t, "of").keys[1]
+		key = rapid.SampledFrom(m.records).Draw(t, "record").keys[1]
 	}
-	want := m.expected(func(r keptRecord) bool { return slices.Contains(r.keys[:], key) })
+	want := m.expected(func(r modelRecord) bool { return slices.Contains(r.keys[:], key) })
 	err := m.log.Find(t.Context(), key, m.compare(t, &want, -1))
 	if err != nil || len(want) > 0 {
 		t.Fatalf("%d records are not found, %v", len(want), err)
@@ -132,7 +132,7 @@ func (m *model) scan(t *rapid.T) {
 	if len(m.records) > 0 && rapid.Bool().Draw(t, "a later page") {
 		before = rapid.SampledFrom(m.records).Draw(t, "before").p
 	}
-	want := m.expected(func(r keptRecord) bool { return from <= r.at && r.at < to && (before == 0 || r.p < before) })
+	want := m.expected(func(r modelRecord) bool { return from <= r.at && r.at < to && (before == 0 || r.p < before) })
 	page := rapid.IntRange(1, 50).Draw(t, "page")
 	rest := max(0, len(want)-page)
 	err := m.log.Scan(t.Context(), from, to, before, m.compare(t, &want, page))
@@ -141,15 +141,14 @@ func (m *model) scan(t *rapid.T) {
 	}
 }
 
-// compare returns the function that a read calls for each record. It compares the record with the next
-// expected one.
-func (m *model) compare(t *rapid.T, want *[]keptRecord, page int) func(Position, int64, []byte) bool {
+// compare returns a callback for Find or Scan that compares each record with the next one in want.
+func (m *model) compare(t *rapid.T, want *[]modelRecord, page int) func(Position, int64, []byte) bool {
 	return func(p Position, at int64, data []byte) bool {
 		if len(*want) == 0 {
-			t.Fatalf("%.20q is one too many", data)
+			t.Fatalf("unexpected record %.20q", data)
 		}
 		if r := (*want)[0]; r.p != p || r.at != at || r.data != string(data) {
-			t.Fatalf("%.20q of %d at %d was read, not %.20q of %d at %d", data, at, p, r.data, r.at, r.p)
+			t.Fatalf("got %.20q (time %d, position %d), want %.20q (time %d, position %d)", data, at, p, r.data, r.at, r.p)
 		}
 		*want = (*want)[1:]
 		page--
@@ -157,7 +156,7 @@ func (m *model) compare(t *rapid.T, want *[]keptRecord, page int) func(Position,
 	}
 }
 
-// crash continues with a copy of the current files, as after a crash.
+// crash simulates a crash by continuing with a copy of the current files.
 func (m *model) crash(t *rapid.T) {
 	next := m.log.dir + "+"
 	if err := os.CopyFS(next, os.DirFS(m.log.dir)); err != nil {
@@ -172,9 +171,9 @@ func (m *model) crash(t *rapid.T) {
 	os.RemoveAll(old.dir)
 }
 
-// damage changes a segment while the log is closed. The function lost reports whether a record is
-// damaged by that.
-func (m *model) damage(t *rapid.T, change func(path string, at int64) error, lost func(r keptRecord, at int64) bool) {
+// damage closes the log, applies change at a random offset of a segment, and reopens the log.
+// isLost reports whether the change destroys a record.
+func (m *model) damage(t *rapid.T, change func(path string, offset int64) error, isLost func(r modelRecord, offset int64) bool) {
 	m.flush(t)
 	m.dropRemovedRecords(t)
 	if err := m.log.Close(); err != nil {
@@ -191,11 +190,11 @@ func (m *model) damage(t *rapid.T, change func(path string, at int64) error, los
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := rapid.Int64Range(0, info.Size()-1).Draw(t, "at")
-	if err := change(path, at); err != nil {
+	offset := rapid.Int64Range(0, info.Size()-1).Draw(t, "at")
+	if err := change(path, offset); err != nil {
 		t.Fatal(err)
 	}
-	m.records = slices.DeleteFunc(m.records, func(r keptRecord) bool { return r.p.segment() == number && lost(r, at) })
+	m.records = slices.DeleteFunc(m.records, func(r modelRecord) bool { return r.p.segment() == number && isLost(r, offset) })
 	m.open(t, m.log.dir)
 }
 
@@ -231,30 +230,30 @@ func TestLogBehavesLikeSlice(t *testing.T) {
 				}
 			},
 			"a segment is cut": func(t *rapid.T) {
-				m.damage(t, os.Truncate, func(r keptRecord, at int64) bool { return r.end() > at })
+				m.damage(t, os.Truncate, func(r modelRecord, offset int64) bool { return r.end() > offset })
 			},
 			"a byte changes": func(t *rapid.T) {
-				m.damage(t, func(path string, at int64) error { return changeByte(path, int(at)) },
-					func(r keptRecord, at int64) bool { return r.p.offset() <= at && at < r.end() })
+				m.damage(t, func(path string, offset int64) error { return changeByte(path, int(offset)) },
+					func(r modelRecord, offset int64) bool { return r.p.offset() <= offset && offset < r.end() })
 			},
 		})
 	})
 }
 
-// Keys that are not hashes are all on a few pages, or far from the page where a hash would be.
+// The lookup must also work for keys that are not evenly distributed.
 func TestIndexFileFindsEachKey(t *testing.T) {
-	keysOf := map[string]func(i int) uint64{
+	keyFuncs := map[string]func(i int) uint64{
 		"hashes":         func(i int) uint64 { return uint64(i) * 0x9e3779b97f4a7c15 },
 		"numbers":        func(i int) uint64 { return uint64(i) },
 		"high numbers":   func(i int) uint64 { return math.MaxUint64 - uint64(i) },
 		"few":            func(i int) uint64 { return uint64(i%3) << 62 },
-		"mostly the one": func(i int) uint64 { return uint64(max(0, i%1000-990)+5) << 60 },
+		"mostly one key": func(i int) uint64 { return uint64(max(0, i%1000-990)+5) << 60 },
 	}
-	for name, keyOf := range keysOf {
+	for name, keyFunc := range keyFuncs {
 		for _, records := range []int{0, 1, pageEntries, 5000} {
 			x, want := &index{}, map[uint64][]uint32{1 << 63: nil, 3 << 60: nil, math.MaxUint64 / 3: nil}
 			for i := range records {
-				key := keyOf(i)
+				key := keyFunc(i)
 				x.add(int64(i), int64(i+1), 0, [2]uint64{key})
 				want[key] = append(want[key], uint32(i))
 			}
@@ -265,7 +264,7 @@ func TestIndexFileFindsEachKey(t *testing.T) {
 			}
 			for key, starts := range want {
 				if got, err := f.find(key); err != nil || !slices.Equal(got, starts) {
-					t.Fatalf("%s, %d records: key %x is at %v, not %v: %v", name, records, key, got, starts, err)
+					t.Fatalf("%s, %d records: find(%x) = %v, want %v (error: %v)", name, records, key, got, starts, err)
 				}
 			}
 		}

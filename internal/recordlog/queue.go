@@ -2,19 +2,19 @@ package recordlog
 
 import "sync"
 
-// chunkBytes is the largest size of a chunk, which is written at once. A record with its head has to
-// fit into a chunk.
+// chunkBytes is the maximum size of a chunk, the unit of writing. A record, including its header,
+// must fit into one chunk.
 const chunkBytes = 256 << 10
 
 // MaxData is the largest size of a record's data, unless [Options.QueueBytes] is smaller.
 const MaxData = chunkBytes - headBytes
 
-// queue has the records that wait for the disk, in chunks that are reused. Its lock is held while a
-// record is copied, but never while something waits for the disk.
+// queue buffers records in reusable chunks until they are written. Its lock is never held during
+// disk I/O.
 type queue struct {
-	wake      chan struct{} // receives a value when the first record waits
+	wake      chan struct{} // signalled when the queue becomes non-empty
 	size      int           // bytes of a chunk
-	maxChunks int           // largest number of chunks
+	maxChunks int
 
 	mu         sync.Mutex
 	chunk      []byte   // the chunk that is being filled
@@ -27,26 +27,26 @@ type queue struct {
 
 func newQueue(bytes int) *queue {
 	size := min(max(bytes, 8<<10)/2, chunkBytes) // at least two: one is filled while another is written
-	most := max(2, bytes/size)
-	return &queue{wake: make(chan struct{}, 1), size: size, maxChunks: most, full: make([][]byte, 0, most), free: make([][]byte, 0, most)}
+	maxChunks := max(2, bytes/size)
+	return &queue{wake: make(chan struct{}, 1), size: size, maxChunks: maxChunks, full: make([][]byte, 0, maxChunks), free: make([][]byte, 0, maxChunks)}
 }
 
-func (q *queue) add(at int64, keys [2]uint64, data []byte) bool {
+func (q *queue) add(timestamp int64, keys [2]uint64, data []byte) bool {
 	q.mu.Lock()
-	begin, need := len(q.chunk), headBytes+len(data)
-	if q.closed || begin+need > cap(q.chunk) {
-		if q.closed || !q.nextChunk(need) {
+	begin, frameLength := len(q.chunk), headBytes+len(data)
+	if q.closed || begin+frameLength > cap(q.chunk) {
+		if q.closed || !q.nextChunk(frameLength) {
 			q.lost++
 			q.mu.Unlock()
 			return false
 		}
 		begin = 0
 	}
-	q.chunk = q.chunk[:begin+need]
-	putFrame(q.chunk[begin:], at, keys, data)
-	first := begin == 0 && len(q.full) == 0
+	q.chunk = q.chunk[:begin+frameLength]
+	encodeFrame(q.chunk[begin:], timestamp, keys, data)
+	wasEmpty := begin == 0 && len(q.full) == 0
 	q.mu.Unlock()
-	if first {
+	if wasEmpty {
 		select {
 		case q.wake <- struct{}{}:
 		default:
@@ -55,10 +55,10 @@ func (q *queue) add(at int64, keys [2]uint64, data []byte) bool {
 	return true
 }
 
-// nextChunk replaces a chunk that has no space for a record with an empty one. It returns false if it
-// cannot.
-func (q *queue) nextChunk(need int) bool {
-	if need > q.size || len(q.free) == 0 && q.chunkCount == q.maxChunks {
+// nextChunk replaces the current chunk with an empty one. It returns false if the record is too
+// large or the queue is full.
+func (q *queue) nextChunk(frameLength int) bool {
+	if frameLength > q.size || len(q.free) == 0 && q.chunkCount == q.maxChunks {
 		return false
 	}
 	if len(q.chunk) > 0 {
@@ -79,18 +79,18 @@ func (q *queue) freeChunk() []byte {
 	return chunk
 }
 
-// takeFull returns the chunks that wait, the oldest first. The caller has to return each of them with
-// returnChunk.
-func (q *queue) takeFull(into [][]byte) [][]byte {
+// takeFull removes all non-empty chunks and appends them to dst, oldest first. The caller must pass
+// each one to returnChunk.
+func (q *queue) takeFull(dst [][]byte) [][]byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	into = append(into, q.full...)
+	dst = append(dst, q.full...)
 	q.full = q.full[:0]
 	if len(q.chunk) > 0 {
-		into = append(into, q.chunk)
+		dst = append(dst, q.chunk)
 		q.chunk = nil
 	}
-	return into
+	return dst
 }
 
 func (q *queue) returnChunk(chunk []byte) {
@@ -116,7 +116,7 @@ func (q *queue) lostRecords() uint64 {
 	return q.lost
 }
 
-// shrink frees chunks that were needed only for a burst of records.
+// shrink frees the extra chunks that were allocated during a burst.
 func (q *queue) shrink() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

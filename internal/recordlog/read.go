@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// recordAhead is how many bytes are read at once for a single record. Most records are shorter.
+// recordAhead is the read-ahead for a single record, in bytes. Most records are shorter.
 const recordAhead = 2 << 10
 
 // lookup is the index of a segment, either in memory or in a file.
@@ -17,15 +17,15 @@ type lookup interface {
 	allBlocks() ([]block, error)
 }
 
-// Find yields the records with a key until yield returns false. The last appended record comes first.
-// Data is valid only until yield returns. Find includes all records that were appended before the
-// call. If a file cannot be opened, Find continues with the others and returns the error at the end.
+// Find calls yield for each record with the key, in reverse order of appending, until yield returns
+// false. data is valid only during the call. Find sees all records appended before it was called.
+// If a file cannot be opened, Find continues with the other files and returns the error at the end.
 func (l *Log) Find(ctx context.Context, key uint64, yield func(p Position, at int64, data []byte) bool) error {
 	return l.FindBetween(ctx, key, math.MinInt64, math.MaxInt64, yield)
 }
 
-// FindBetween is [Log.Find] for records with from <= at < to. It reads only segments with records of
-// that time, so it is faster if the caller roughly knows the time of the record.
+// FindBetween is like [Log.Find], but only for records with from <= at < to. It is faster, because
+// it skips segments outside that range.
 func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield func(p Position, at int64, data []byte) bool) error {
 	if key == 0 {
 		return nil
@@ -47,12 +47,12 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 		defer r.file.Close()
 		r.ahead = recordAhead
 		for _, start := range slices.Backward(starts) {
-			found, ok := r.record(int64(start))
-			if !ok || !slices.Contains(found.keys[:], key) {
-				l.reportDamage(s.marks, s.number, lostBytes(max(headBytes, found.end-int64(start))))
+			rec, ok := r.record(int64(start))
+			if !ok || !slices.Contains(rec.keys[:], key) {
+				l.reportDamage(s.segmentFlags, s.number, lostBytes(max(headBytes, rec.end-int64(start))))
 				continue
 			}
-			if from <= found.at && found.at < to && !yield(positionOf(s.number, found.start), found.at, found.data) {
+			if from <= rec.at && rec.at < to && !yield(positionOf(s.number, rec.start), rec.at, rec.data) {
 				return false, nil
 			}
 			if err := ctx.Err(); err != nil {
@@ -63,10 +63,8 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 	})
 }
 
-// Scan yields the records with from <= at < to until yield returns false. The last appended record
-// comes first. Data is valid only until yield returns. If before is not zero, Scan yields only records
-// before that position, so that a caller can continue after the last page. Recent records and errors
-// are handled as in [Log.Find].
+// Scan is like [Log.Find], but selects records by time instead of by key: from <= at < to. If
+// before is not zero, Scan yields only records before that position, which allows paging.
 func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield func(p Position, at int64, data []byte) bool) error {
 	if before == 0 {
 		before = math.MaxUint64
@@ -96,9 +94,9 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 			if err := ctx.Err(); err != nil {
 				return false, err
 			}
-			for _, found := range slices.Backward(l.readBlock(s, r, b)) {
-				p := positionOf(s.number, found.start)
-				if p < before && from <= found.at && found.at < to && !yield(p, found.at, found.data) {
+			for _, rec := range slices.Backward(l.readBlock(s, r, b)) {
+				p := positionOf(s.number, rec.start)
+				if p < before && from <= rec.at && rec.at < to && !yield(p, rec.at, rec.data) {
 					return false, nil
 				}
 			}
@@ -115,28 +113,28 @@ func (l *Log) readBlock(s *segment, r *segmentReader, b block) []record {
 	r.found = r.found[:0]
 	var lost int64
 	for start < end {
-		found, ok := r.next(start)
+		rec, ok := r.next(start)
 		if !ok {
 			lost += end - start
 			break
 		}
-		lost += found.start - start
-		start = found.end
-		r.found = append(r.found, found)
+		lost += rec.start - start
+		start = rec.end
+		r.found = append(r.found, rec)
 	}
 	if lost > 0 {
-		l.reportDamage(s.marks, s.number, lostBytes(lost))
+		l.reportDamage(s.segmentFlags, s.number, lostBytes(lost))
 	}
 	return r.found
 }
 
-// eachSegment calls visit for each segment with records from this period, the newest first, until
-// visit returns false. It ignores errors of a segment that is removed meanwhile.
+// eachSegment calls visit for each segment that overlaps the time range, newest first, until visit
+// returns false. It ignores errors from segments that are removed concurrently.
 func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segment) (bool, error)) error {
 	if err := l.Flush(); errors.Is(err, os.ErrClosed) {
-		return err // other errors mean lost records, and were reported
+		return err // other errors have already been logged
 	}
-	var failed error
+	var visitErr error
 	for _, s := range slices.Backward(l.allSegments()) {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -146,45 +144,45 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 		}
 		more, err := visit(s)
 		if err != nil && !s.removed.Load() {
-			failed = errors.Join(failed, err)
+			visitErr = errors.Join(visitErr, err)
 		}
 		if !more {
 			break
 		}
 	}
-	return failed
+	return visitErr
 }
 
 // allSegments returns all segments, the open one last.
 func (l *Log) allSegments() []*segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	open := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, marks: l.marks, index: l.index.snapshot()}
-	return append(l.sealed[:len(l.sealed):len(l.sealed)], open)
+	openSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
+	return append(l.sealed[:len(l.sealed):len(l.sealed)], openSegment)
 }
 
-// withIndex passes the index of a segment to ask. If the index is missing or damaged, withIndex makes it again.
-func (l *Log) withIndex(s *segment, ask func(lookup) error) error {
+// withIndex calls fn with the index of a segment. It rebuilds a missing or damaged index first.
+func (l *Log) withIndex(s *segment, fn func(lookup) error) error {
 	if s.index != nil {
-		return ask(s.index)
+		return fn(s.index)
 	}
-	inFile := func(x *indexFile) error { return ask(x) }
+	inFile := func(x *indexFile) error { return fn(x) }
 	if l.withIndexFile(s, inFile) == nil {
 		return nil
 	}
-	l.indexing.Lock()
-	defer l.indexing.Unlock()
+	l.reindexMu.Lock()
+	defer l.reindexMu.Unlock()
 	if l.withIndexFile(s, inFile) == nil {
-		return nil // another read has made the index meanwhile
+		return nil // a concurrent read has rebuilt the index
 	}
 	x, err := l.reindex(s)
 	if err != nil {
 		return err
 	}
-	return ask(x)
+	return fn(x)
 }
 
-func (l *Log) withIndexFile(s *segment, ask func(*indexFile) error) error {
+func (l *Log) withIndexFile(s *segment, fn func(*indexFile) error) error {
 	file, err := os.Open(l.path(s.number, indexSuffix))
 	if err != nil {
 		return err
@@ -194,7 +192,7 @@ func (l *Log) withIndexFile(s *segment, ask func(*indexFile) error) error {
 	if err != nil {
 		return err
 	}
-	return ask(x)
+	return fn(x)
 }
 
 type segmentReader struct {

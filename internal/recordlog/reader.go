@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// segmentHeadBytes is the length of a segment's head. The first record follows it.
+// segmentHeadBytes is the length of a segment's header.
 const segmentHeadBytes = 16
 
 // reader reads the records of a segment. It reads ahead, so the data of a record is valid only until
@@ -15,14 +15,14 @@ type reader struct {
 	from   io.ReaderAt
 	number uint32
 	size   int64 // bytes after this offset are not read
-	ahead  int   // smallest number of bytes to read at once
+	ahead  int   // minimum size of a read, in bytes
 
 	data  []byte
 	begin int64 // offset of data in the segment
-	gap   int   // bytes skipped after the last read error
+	gap   int   // bytes to skip after a read error; 0 until the first
 }
 
-// record is a whole record and its place in the segment.
+// record is an intact record and its byte range in the segment.
 type record struct {
 	start, end int64
 	at         int64 // time of the record
@@ -30,30 +30,30 @@ type record struct {
 	data       []byte
 }
 
-// record returns the record at this offset. If only the record's data is damaged, ok is false, but
-// found.end is set, so the caller can skip the record. If the record's head is damaged, found.end is 0.
-func (r *reader) record(start int64) (found record, ok bool) {
+// record returns the record at an offset. If only its data is damaged, ok is false but rec.end is
+// set, so that the caller can skip it. If its header is damaged, rec.end is 0.
+func (r *reader) record(start int64) (rec record, ok bool) {
 	b := r.bytes(start, headBytes)
 	if b == nil || !isValidHead(b, positionOf(r.number, start)) {
 		return record{}, false
 	}
 	h := readHead(b)
-	found = record{start: start, end: start + headBytes + int64(h.length), at: h.at, keys: h.keys}
+	rec = record{start: start, end: start + headBytes + int64(h.length), at: h.at, keys: h.keys}
 	if b = r.bytes(start, headBytes+h.length); b == nil || crc32.Checksum(b[headBytes:], castagnoli) != h.sum {
-		return found, false
+		return rec, false
 	}
-	found.data = b[headBytes:]
-	return found, true
+	rec.data = b[headBytes:]
+	return rec, true
 }
 
-// next returns the first whole record at this offset or after it.
+// next returns the first intact record at or after an offset.
 func (r *reader) next(start int64) (record, bool) {
 	for start+headBytes <= r.size {
-		found, ok := r.record(start)
+		rec, ok := r.record(start)
 		if ok {
-			return found, true
+			return rec, true
 		}
-		start = max(start+1, found.end)
+		start = max(start+1, rec.end)
 	}
 	return record{}, false
 }
@@ -69,14 +69,14 @@ func (r *reader) bytes(start int64, n int) []byte {
 	return r.data[start-r.begin:][:n]
 }
 
-// read fills data. Bytes that the disk cannot read become zeros, so that callers see them as damaged
-// records. A failing disk may take seconds for each error, so the number of skipped bytes doubles
-// with each error.
+// read fills r.data. It replaces unreadable bytes with zeros, which callers see as damaged records.
+// A failing disk can take seconds per error, so the number of skipped bytes doubles with each
+// error.
 func (r *reader) read(start int64, n int) {
 	r.data, r.begin = slices.Grow(r.data[:0], n)[:n], start
 	for rest := r.data; len(rest) > 0; {
-		got, err := r.from.ReadAt(rest, start+int64(n-len(rest)))
-		rest = rest[got:]
+		readBytes, err := r.from.ReadAt(rest, start+int64(n-len(rest)))
+		rest = rest[readBytes:]
 		if err == io.EOF {
 			clear(rest)
 			return

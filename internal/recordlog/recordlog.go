@@ -16,83 +16,83 @@ import (
 // Options are the settings of a log.
 type Options struct {
 	Logger *slog.Logger
-	// Retention is how long a record is kept after its time. Zero means no limit.
+	// Retention is how long a record is kept, counted from its timestamp. Zero means no limit.
 	Retention time.Duration
-	// MaxBytes is the approximate disk space for the log. When it is used up, the oldest segment is
+	// MaxBytes is the approximate limit of the log's disk usage. At the limit, the oldest segment is
 	// removed. Zero means no limit.
 	MaxBytes int64
-	// ExtraBytes returns how many bytes the log may use now beyond Bytes. It may be nil. When the result
-	// falls, the oldest segments are removed.
+	// ExtraBytes, if not nil, returns how many bytes the log may currently use beyond MaxBytes. When
+	// the result drops, the oldest segments are removed.
 	ExtraBytes func() int64
-	// QueueBytes is how many bytes may wait for the disk. Zero means 16 MiB.
+	// QueueBytes is the size of the write buffer. Zero means 16 MiB.
 	QueueBytes int
-	// CheckDiskSpace returns an error while the disk is short of space. It may be nil. Until it returns nil
-	// again, waiting records are counted as lost and not written.
+	// CheckDiskSpace, if not nil, returns an error while disk space is low. During that time, records
+	// are dropped and counted as lost.
 	CheckDiskSpace func() error
 	Now            func() time.Time
 }
 
 const (
 	defaultQueue = 16 << 20
-	// maxSegmentBytes is the largest size of a segment with its index. It limits how much is lost with
-	// one segment, and how much Open has to verify after a crash.
+	// maxSegmentBytes is the maximum size of a segment and its index. It limits the loss from one bad
+	// file, and the data that Open must verify after a crash.
 	maxSegmentBytes = 64 << 20
-	// segments is the number of parts into which Keep and Bytes are divided. A segment gets one part at most,
-	// because only whole segments are removed.
-	segments = 8
-	// batchDelay is how long the first waiting record waits for others, so that they are written together.
+	// A segment covers at most 1/minSegments of Retention and of MaxBytes, because only whole
+	// segments can be removed.
+	minSegments = 8
+	// batchDelay is how long a write is delayed to collect more records.
 	batchDelay = 5 * time.Millisecond
-	// lockTimeout is how long Open waits for another process that is about to end.
+	// lockTimeout is how long Open waits for a previous process to exit.
 	lockTimeout = time.Second
-	// shortestAlarmPause is the shortest time between two alarms. If the same error continues, the time
-	// doubles with each alarm, up to longestAlarmPause.
+	// shortestAlarmPause is the minimum time between two alarms. While the same error persists, the
+	// pause doubles with each alarm, up to longestAlarmPause.
 	shortestAlarmPause = time.Minute
 	longestAlarmPause  = time.Hour
 )
 
-// Log is an append-only log of records. All methods may be called at the same time.
+// Log is an append-only log of records. It is safe for concurrent use.
 type Log struct {
 	dir   string
 	opts  Options
 	lock  *os.File
 	queue *queue
 
-	// writing is locked while files are changed.
-	writing       sync.Mutex
+	// writeMu is held while files are changed. It guards the fields in this group.
+	writeMu       sync.Mutex
 	chunks        [][]byte  // chunks that are being written
-	file          *os.File  // of the open segment; nil until it could be created
-	mayBeLonger   bool      // the file may be longer than size
+	file          *os.File  // the open segment; nil if it could not be created
+	needsTruncate bool      // the file may be longer than size
 	firstRecordAt time.Time // when the open segment got its first record
-	reported      uint64    // number of lost records in earlier alarms
-	alarm         time.Time
-	pause         time.Duration // time until the same alarm is raised again
+	reportedLost  uint64    // lost records already reported in alarms
+	lastAlarmAt   time.Time
+	alarmPause    time.Duration // time until the same alarm is raised again
 	lastAlarm     string        // text of the last alarm, without digits
 	nextError     error         // error for the next alarm
 	closed        bool
 
-	indexing sync.Mutex // locked while a read makes an index again
+	reindexMu sync.Mutex // held while a read rebuilds an index
 
-	// mu guards the fields that reads use. It is never held while something waits for the disk.
+	// mu guards the fields that reads use. It is never held during disk I/O.
 	mu     sync.Mutex
-	sealed []*segment // oldest first; replaced, and never changed in place
+	sealed []*segment // oldest first; copy-on-write
 	number uint32     // of the open segment
 	size   int64
 	index  index
-	*marks
+	*segmentFlags
 }
 
 // Stats describes the content of a log.
 type Stats struct {
 	Records    int64  // on disk
 	Bytes      int64  // on disk, indexes included
-	FullBytes  int64  // smallest size of a full log in bytes; 0 if it has no limit
+	FullBytes  int64  // size at which the log counts as full; 0 if unlimited
 	Oldest     int64  // Unix milliseconds of the oldest readable record; 0 for none
-	Lost       uint64 // records that were lost since Open because the disk was too slow, too full or failed
-	HasRemoved bool   // older records are too old now, or were removed
+	Lost       uint64 // records dropped since Open
+	HasRemoved bool   // some records have expired or were removed
 }
 
-// Open opens the log in a directory, and creates it if necessary. It reads the newest segment, and
-// each segment without an index. It removes a record that a crash has cut short.
+// Open opens or creates the log in a directory. It reads the newest segment and every segment
+// without an index, and removes a record left incomplete by a crash.
 func Open(dir string, o Options) (*Log, error) {
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueue)
@@ -117,17 +117,17 @@ func Open(dir string, o Options) (*Log, error) {
 	return l, nil
 }
 
-// Append copies a record into memory, and never waits for the disk. If there is no space, it returns
-// false, and the record counts as lost. At is in Unix milliseconds, and need not be strictly in order.
-// A key of 0 means no key.
+// Append queues a copy of a record and never blocks on the disk. If the queue is full, it returns
+// false and counts the record as lost. at is the record's time in Unix milliseconds and need not
+// increase strictly. A key of 0 means no key.
 func (l *Log) Append(at int64, keys [2]uint64, data []byte) bool {
 	return l.queue.add(at, keys, data)
 }
 
-// Run writes waiting records, and removes segments that are too old or exceed the limit. It returns
-// when the context ends, after a last flush.
+// Run writes queued records and removes old segments until ctx is done. It flushes before it
+// returns.
 func (l *Log) Run(ctx context.Context) error {
-	tick := time.NewTicker(l.checkEvery())
+	tick := time.NewTicker(l.maintenanceInterval())
 	defer tick.Stop()
 	wait := time.NewTimer(0)
 	defer wait.Stop()
@@ -135,7 +135,7 @@ func (l *Log) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			_ = l.Flush() // Flush has raised the alarm
+			_ = l.Flush() // Flush logs its errors
 			return nil
 		case <-tick.C:
 			l.maintain()
@@ -146,23 +146,22 @@ func (l *Log) Run(ctx context.Context) error {
 			case <-ctx.Done():
 			case <-wait.C:
 			}
-			_ = l.Flush() // Flush has raised the alarm; later records may succeed
+			_ = l.Flush() // Flush logs its errors; later writes may succeed
 		}
 	}
 }
 
-// checkEvery returns the time between two checks for segments that are too old.
-func (l *Log) checkEvery() time.Duration {
+func (l *Log) maintenanceInterval() time.Duration {
 	if l.opts.Retention == 0 {
 		return time.Minute
 	}
-	return min(time.Minute, max(l.opts.Retention/(4*segments), time.Millisecond))
+	return min(time.Minute, max(l.opts.Retention/(4*minSegments), time.Millisecond))
 }
 
 // Flush passes all appended records to the operating system. It returns the first error.
 func (l *Log) Flush() error {
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	if l.closed {
 		return os.ErrClosed
 	}
@@ -172,20 +171,20 @@ func (l *Log) Flush() error {
 // Stats returns the size of the log, its oldest record and the number of lost records.
 func (l *Log) Stats() Stats {
 	s := Stats{Lost: l.queue.lostRecords()}
-	if bound := l.maxBytes(); bound > 0 {
-		s.FullBytes = bound - l.segmentBytes() // a full log may just have removed its oldest segment
+	if limit := l.maxBytes(); limit > 0 {
+		s.FullBytes = limit - l.segmentBytes() // a full log may just have removed its oldest segment
 	}
-	kept := l.oldestReadable()
+	cutoff := l.oldestReadable()
 	add := func(x summary, bytes int64) {
-		s.HasRemoved = s.HasRemoved || x.records > 0 && x.oldest < kept
+		s.HasRemoved = s.HasRemoved || x.records > 0 && x.oldest < cutoff
 		s.Bytes += bytes
 		s.Records += int64(x.records)
-		if oldest := max(x.oldest, kept); x.records > 0 && x.newest >= kept && (s.Oldest == 0 || oldest < s.Oldest) {
+		if oldest := max(x.oldest, cutoff); x.records > 0 && x.newest >= cutoff && (s.Oldest == 0 || oldest < s.Oldest) {
 			s.Oldest = oldest
 		}
 	}
 	l.mu.Lock()
-	first := l.number // numbers begin at 1, and the oldest segments are removed
+	first := l.number // numbers begin at 1, so a gap means a removal
 	if len(l.sealed) > 0 {
 		first = l.sealed[0].number
 	}
@@ -201,8 +200,8 @@ func (l *Log) Stats() Stats {
 // Close flushes and closes the log. Records that are appended afterwards are lost.
 func (l *Log) Close() error {
 	l.queue.close()
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	if l.closed {
 		return nil
 	}

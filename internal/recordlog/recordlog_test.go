@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// foundRecord is a record that a read has returned.
 type foundRecord struct {
 	at   int64
 	data string
@@ -48,38 +47,39 @@ func reopen(t testing.TB, l *Log) *Log {
 	return open(t, l.dir, l.opts)
 }
 
-func find(t testing.TB, l *Log, key uint64) (all []foundRecord) {
+func find(t testing.TB, l *Log, key uint64) (records []foundRecord) {
 	t.Helper()
 	err := l.Find(t.Context(), key, func(_ Position, at int64, data []byte) bool {
-		all = append(all, foundRecord{at, string(data)})
+		records = append(records, foundRecord{at, string(data)})
 		return true
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return records
 }
 
-func scan(t testing.TB, l *Log, from, to int64) (all []foundRecord) {
+func scan(t testing.TB, l *Log, from, to int64) (records []foundRecord) {
 	t.Helper()
 	err := l.Scan(t.Context(), from, to, 0, func(_ Position, at int64, data []byte) bool {
-		all = append(all, foundRecord{at, string(data)})
+		records = append(records, foundRecord{at, string(data)})
 		return true
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return records
 }
 
-func requireRecords(t testing.TB, what string, got []foundRecord, want ...foundRecord) {
+func requireRecords(t testing.TB, label string, got []foundRecord, want ...foundRecord) {
 	t.Helper()
 	if !slices.Equal(got, want) {
-		t.Errorf("%s: %v, want %v", what, got, want)
+		t.Errorf("%s: got %v, want %v", label, got, want)
 	}
 }
 
-// fill appends records of a kilobyte with the numbers from..to-1 as time and first key.
+// fill appends one record of 1,000 bytes for each number in [from, to). The number is its time and
+// its first key.
 func fill(t testing.TB, l *Log, from, to int64) {
 	t.Helper()
 	for at := from; at < to; at++ {
@@ -103,9 +103,9 @@ func TestRecordIsFoundByKeyAndTime(t *testing.T) {
 	l.Append(12, [2]uint64{1, 0}, []byte("second"))
 	l.Append(11, [2]uint64{3, 3}, nil)
 	for range 2 {
-		requireRecords(t, "by a key of two", find(t, l, 1), foundRecord{12, "second"}, foundRecord{10, "first"})
+		requireRecords(t, "by a key that two records share", find(t, l, 1), foundRecord{12, "second"}, foundRecord{10, "first"})
 		requireRecords(t, "by a second key", find(t, l, 2), foundRecord{10, "first"})
-		requireRecords(t, "by a key that stands twice", find(t, l, 3), foundRecord{11, ""})
+		requireRecords(t, "by a key that one record has twice", find(t, l, 3), foundRecord{11, ""})
 		requireRecords(t, "by no key", find(t, l, 0))
 		var between []foundRecord
 		err := l.FindBetween(t.Context(), 1, 10, 12, func(_ Position, at int64, data []byte) bool {
@@ -129,33 +129,33 @@ func TestScanContinuesAfterPage(t *testing.T) {
 		last := before
 		err := l.Scan(t.Context(), 0, 1000, before, func(p Position, at int64, _ []byte) bool {
 			if at != want || before != 0 && p >= before {
-				t.Fatalf("record %d at %d comes behind %d", at, p, before)
+				t.Fatalf("unexpected record %d at position %d, after position %d", at, p, before)
 			}
 			want, before = want-1, p
 			return want%7 != 0
 		})
 		if err != nil || before == last {
-			t.Fatalf("a page ends with %v at %d", err, before)
+			t.Fatalf("Scan made no progress: error %v, position %d", err, before)
 		}
 	}
 }
 
 func TestOldestSegmentsAreRemovedAtLimit(t *testing.T) {
-	const most = 256 << 10
-	l := open(t, t.TempDir(), Options{MaxBytes: most})
+	const maxBytes = 256 << 10
+	l := open(t, t.TempDir(), Options{MaxBytes: maxBytes})
 	for range 3 {
 		fill(t, l, 1, 1000)
-		if size := diskBytes(t, l.dir); size > most || size < most*3/4 {
-			t.Errorf("the log takes %d bytes, and may take %d", size, most)
+		if size := diskBytes(t, l.dir); size > maxBytes || size < maxBytes*3/4 {
+			t.Errorf("the log uses %d bytes with a limit of %d", size, maxBytes)
 		}
-		if all := scan(t, l, 0, 1000); len(all) < 150 || all[0].at != 999 || all[len(all)-1].at != int64(1000-len(all)) {
-			t.Errorf("%d records are left, from %d on", len(all), all[len(all)-1].at)
+		if records := scan(t, l, 0, 1000); len(records) < 150 || records[0].at != 999 || records[len(records)-1].at != int64(1000-len(records)) {
+			t.Errorf("%d records are left, from %d on", len(records), records[len(records)-1].at)
 		}
 		l = reopen(t, l)
 	}
-	l.opts.MaxBytes = most / 2
-	if l = reopen(t, l); diskBytes(t, l.dir) > most/2 {
-		t.Errorf("with a lower bound the log takes %d bytes, and may take %d", diskBytes(t, l.dir), most/2)
+	l.opts.MaxBytes = maxBytes / 2
+	if l = reopen(t, l); diskBytes(t, l.dir) > maxBytes/2 {
+		t.Errorf("with a lower bound the log uses %d bytes with a limit of %d", diskBytes(t, l.dir), maxBytes/2)
 	}
 }
 
@@ -179,35 +179,36 @@ func TestOldRecordsAreRemovedWithoutAppends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, dir, Options{Retention: 24 * time.Hour})
 		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- l.Run(ctx) }()
+		runErr := make(chan error)
+		go func() { runErr <- l.Run(ctx) }()
 		began := time.Now()
 		for range 24 {
 			l.Append(time.Now().UnixMilli(), [2]uint64{7}, []byte("hourly"))
 			time.Sleep(time.Hour)
 		}
 		if n := len(find(t, l, 7)); n != 24 {
-			t.Errorf("%d records of the last day are found, not 24", n)
+			t.Errorf("found %d records after a day, want 24", n)
 		}
 		time.Sleep(12 * time.Hour)
 		if n := len(find(t, l, 7)); n != 12 {
-			t.Errorf("%d records are found half a day later, not 12", n)
+			t.Errorf("found %d records half a day later, want 12", n)
 		}
 		if oldest := time.UnixMilli(l.Stats().Oldest); oldest.Before(began.Add(12 * time.Hour)) {
-			t.Errorf("the oldest record is of %s", oldest)
+			t.Errorf("the oldest record, from %s, should have expired", oldest)
 		}
 		time.Sleep(16 * time.Hour)
 		if s := l.Stats(); s.Records != 0 || diskBytes(t, dir) > segmentHeadBytes {
 			t.Errorf("two days later there are %d records in %d bytes", s.Records, diskBytes(t, dir))
 		}
 		stop()
-		if err := <-ended; err != nil {
+		if err := <-runErr; err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// Otherwise a caller that reads page by page would continue at the wrong record after a restart.
+// Positions must keep rising. Otherwise a caller that pages through the log would resume at the
+// wrong record after a restart.
 func TestPositionsRiseAfterRemovalOfAllRecords(t *testing.T) {
 	now := time.UnixMilli(1000)
 	l := open(t, t.TempDir(), Options{Retention: time.Second, Now: func() time.Time { return now }})
@@ -235,8 +236,8 @@ func TestRunWritesWithinBatchDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, dir, Options{})
 		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- l.Run(ctx) }()
+		runErr := make(chan error)
+		go func() { runErr <- l.Run(ctx) }()
 		l.Append(1, [2]uint64{}, nil)
 		time.Sleep(10 * time.Millisecond)
 		if n := l.Stats().Records; n != 1 {
@@ -244,45 +245,45 @@ func TestRunWritesWithinBatchDelay(t *testing.T) {
 		}
 		l.Append(2, [2]uint64{}, nil)
 		stop()
-		if err := <-ended; err != nil || l.Stats().Records != 2 {
-			t.Errorf("at the end %v, and %d records are written", err, l.Stats().Records)
+		if err := <-runErr; err != nil || l.Stats().Records != 2 {
+			t.Errorf("Run returned %v with %d records written, want nil and 2", err, l.Stats().Records)
 		}
 	})
 }
 
 func TestRecordsBeyondQueueAreCountedAsLost(t *testing.T) {
 	l := open(t, t.TempDir(), Options{QueueBytes: 16 << 10})
-	kept := 0
+	accepted := 0
 	for range 100 {
 		if l.Append(1, [2]uint64{1}, make([]byte, 1000)) {
-			kept++
+			accepted++
 		}
 	}
-	if lost := l.Stats().Lost; kept < 10 || kept > 16 || lost != uint64(100-kept) {
-		t.Errorf("%d records wait in 16 KiB, and %d are lost", kept, lost)
+	if lost := l.Stats().Lost; accepted < 10 || accepted > 16 || lost != uint64(100-accepted) {
+		t.Errorf("%d records wait in 16 KiB, and %d are lost", accepted, lost)
 	}
-	if n := len(find(t, l, 1)); n != kept {
-		t.Errorf("%d records are found, not %d", n, kept)
+	if n := len(find(t, l, 1)); n != accepted {
+		t.Errorf("found %d records, want %d", n, accepted)
 	}
 	if !l.Append(1, [2]uint64{1}, make([]byte, 1000)) {
-		t.Error("there is no room after everything was written")
+		t.Error("Append failed although the queue was flushed")
 	}
 	if l.Append(1, [2]uint64{}, make([]byte, MaxData+1)) {
-		t.Error("a record that is too long was taken")
+		t.Error("Append accepted a record that is too long")
 	}
 }
 
 func TestRecordsAreCountedAsLostWhileDiskIsFull(t *testing.T) {
-	var short error
+	var diskErr error
 	var log strings.Builder
-	l := open(t, t.TempDir(), Options{CheckDiskSpace: func() error { return short }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	l := open(t, t.TempDir(), Options{CheckDiskSpace: func() error { return diskErr }, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	l.Append(1, [2]uint64{1}, []byte("before"))
-	short = errors.Join(l.Flush(), errors.New("the disk is short of room"))
+	diskErr = errors.Join(l.Flush(), errors.New("the disk is short of room"))
 	l.Append(2, [2]uint64{1}, []byte("meanwhile"))
-	if err := l.Flush(); !errors.Is(err, short) {
-		t.Errorf("the flush ends with %v", err)
+	if err := l.Flush(); !errors.Is(err, diskErr) {
+		t.Errorf("Flush returned %v, want the disk space error", err)
 	}
-	short = nil
+	diskErr = nil
 	l.Append(3, [2]uint64{1}, []byte("after"))
 	requireRecords(t, "after a shortage", find(t, l, 1), foundRecord{3, "after"}, foundRecord{1, "before"})
 	if lost := l.Stats().Lost; lost != 1 || !strings.Contains(log.String(), "short of room") {
@@ -296,26 +297,26 @@ func TestWritingResumesAfterDiskError(t *testing.T) {
 	if err := l.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	// Writing to a file that is open only for reading fails, as on a failing disk. Before that, a part
-	// of the records was written.
-	disk := l.file
-	l.file, _ = os.Open(disk.Name())
-	left := make([]byte, 3*headBytes)
+	// Simulate a failing disk: leave a partial write in the file, then make writes fail by using a
+	// read-only handle.
+	writableFile := l.file
+	l.file, _ = os.Open(writableFile.Name())
+	partialWrite := make([]byte, 3*headBytes)
 	for i := range 3 {
-		putFrame(left[i*headBytes:], 2, [2]uint64{1}, nil)
-		signFrame(left[i*headBytes:][:headBytes], positionOf(l.number, l.size+int64(i*headBytes)))
+		encodeFrame(partialWrite[i*headBytes:], 2, [2]uint64{1}, nil)
+		setChecksums(partialWrite[i*headBytes:][:headBytes], positionOf(l.number, l.size+int64(i*headBytes)))
 	}
-	if _, err := disk.WriteAt(left, l.size); err != nil {
+	if _, err := writableFile.WriteAt(partialWrite, l.size); err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {
 		l.Append(2, [2]uint64{1}, nil)
 	}
 	if err := l.Flush(); err == nil || l.Stats().Lost != 3 {
-		t.Errorf("nothing was written; the flush gives %v, and %d records are lost", err, l.Stats().Lost)
+		t.Errorf("Flush returned %v with %d lost records, want an error and 3", err, l.Stats().Lost)
 	}
 	l.file.Close()
-	l.file = disk
+	l.file = writableFile
 	l.Append(3, [2]uint64{1}, nil)
 	requireRecords(t, "after a failure", find(t, l, 1), foundRecord{3, ""}, foundRecord{1, "before"})
 	l = reopen(t, l)
@@ -330,16 +331,16 @@ func TestNewerSegmentFormatIsRefused(t *testing.T) {
 	}
 	path := l.path(1, recordsSuffix)
 	records, _ := os.ReadFile(path)
-	newer := appendSum(order.AppendUint32([]byte(segmentMagic), segmentVersion+1), 0)
+	newer := appendChecksum(byteOrder.AppendUint32([]byte(segmentMagic), segmentVersion+1), 0)
 	copy(records, newer)
 	if err := os.WriteFile(path, records, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(l.dir, l.opts); err == nil || !strings.Contains(err.Error(), "format 2") {
-		t.Errorf("a newer format gives %v", err)
+		t.Errorf("Open returned %v, want an error about format 2", err)
 	}
-	if now, _ := os.ReadFile(path); !slices.Equal(now, records) {
-		t.Error("a refused directory was changed")
+	if after, _ := os.ReadFile(path); !slices.Equal(after, records) {
+		t.Error("Open changed a segment that it refused")
 	}
 }
 
@@ -398,42 +399,42 @@ func TestConcurrentReadsReturnWholeRecords(t *testing.T) {
 		reading.Go(func() error {
 			for key := uint64(1); ctx.Err() == nil; key = key%99 + 1 {
 				var last Position
-				whole := func(p Position, at int64, data []byte) bool {
+				verifyRecord := func(p Position, at int64, data []byte) bool {
 					if string(data) != recordText(at) || last != 0 && p >= last {
-						t.Errorf("record %d at %d, behind %d, is %.20q…", at, p, last, data)
+						t.Errorf("record %d at %d, after %d, is %.20q…", at, p, last, data)
 					}
 					last = p
 					return true
 				}
-				if err := l.Find(t.Context(), key, whole); err != nil {
+				if err := l.Find(t.Context(), key, verifyRecord); err != nil {
 					return err
 				}
 				last = 0
-				if err := l.Scan(t.Context(), 0, 10_000, 0, whole); err != nil {
+				if err := l.Scan(t.Context(), 0, 10_000, 0, verifyRecord); err != nil {
 					return err
 				}
 			}
 			return nil
 		})
 	}
-	_ = appending.Wait() // has no error
+	_ = appending.Wait() // always nil
 	stop()
 	if err := reading.Wait(); err != nil {
 		t.Error(err)
 	}
 }
 
-// Otherwise nobody would notice that an operator has removed a file by hand.
+// A read must report a segment that was removed by hand, or the loss would go unnoticed.
 func TestReadReportsMissingSegment(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20})
 	fill(t, l, 1, 600)
 	if err := os.Remove(l.path(2, recordsSuffix)); err != nil {
 		t.Fatal(err)
 	}
-	read := 0
-	err := l.Scan(t.Context(), 0, 1000, 0, func(Position, int64, []byte) bool { read++; return true })
-	if !errors.Is(err, os.ErrNotExist) || read < 400 {
-		t.Errorf("%d records are read without one segment, %v", read, err)
+	readCount := 0
+	err := l.Scan(t.Context(), 0, 1000, 0, func(Position, int64, []byte) bool { readCount++; return true })
+	if !errors.Is(err, os.ErrNotExist) || readCount < 400 {
+		t.Errorf("%d records are read without one segment, %v", readCount, err)
 	}
 }
 
@@ -441,13 +442,13 @@ func TestReadStopsWithContext(t *testing.T) {
 	l := open(t, t.TempDir(), Options{MaxBytes: 1 << 20})
 	fill(t, l, 1, 600)
 	ctx, stop := context.WithCancel(t.Context())
-	read := 0
+	readCount := 0
 	err := l.Scan(ctx, 0, 1000, 0, func(Position, int64, []byte) bool {
-		read++
+		readCount++
 		stop()
 		return true
 	})
-	if !errors.Is(err, context.Canceled) || read > 100 {
-		t.Errorf("%d records were read after the end of the context, %v", read, err)
+	if !errors.Is(err, context.Canceled) || readCount > 100 {
+		t.Errorf("%d records were read after the end of the context, %v", readCount, err)
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"unicode"
 )
 
-// The methods below that change files are called with l.writing locked.
+// The methods in this file that change files require l.writeMu, except for maintain and writeIndex.
 
-// flush writes the waiting records. If the disk does not accept a chunk, its records are lost, and
-// flush tries the next one.
+// flush writes the queued records. If writing a chunk fails, its records are lost and flush
+// continues with the next chunk.
 func (l *Log) flush() error {
 	l.chunks = l.queue.takeFull(l.chunks[:0])
 	if len(l.chunks) == 0 {
 		return nil
 	}
-	var holdErr, firstErr error
+	var diskSpaceErr, firstErr error
 	if l.opts.CheckDiskSpace != nil {
-		holdErr = l.opts.CheckDiskSpace()
+		diskSpaceErr = l.opts.CheckDiskSpace()
 	}
 	for _, chunk := range l.chunks {
-		err := holdErr
+		err := diskSpaceErr
 		if err == nil {
 			err = l.write(chunk)
 		} else {
@@ -40,7 +40,7 @@ func (l *Log) flush() error {
 	return firstErr
 }
 
-// write appends records to the open segment. When that is full, it continues with a new one.
+// write appends records to the open segment, starting new segments as needed.
 func (l *Log) write(frames []byte) error {
 	for len(frames) > 0 {
 		n := l.bytesThatFit(frames)
@@ -57,12 +57,12 @@ func (l *Log) write(frames []byte) error {
 	return nil
 }
 
-// segmentBytes returns the largest size of a segment with its index.
+// segmentBytes returns the maximum size of a segment and its index.
 func (l *Log) segmentBytes() int64 {
 	if l.opts.MaxBytes == 0 {
 		return maxSegmentBytes
 	}
-	return min(maxSegmentBytes, l.opts.MaxBytes/segments)
+	return min(maxSegmentBytes, l.opts.MaxBytes/minSegments)
 }
 
 // bytesThatFit returns how many bytes of whole records fit into the open segment. An empty segment accepts
@@ -70,11 +70,11 @@ func (l *Log) segmentBytes() int64 {
 func (l *Log) bytesThatFit(frames []byte) (n int) {
 	available := l.segmentBytes() - l.size - l.index.bytes()
 	for n < len(frames) {
-		next := frameBytes(frames[n:])
-		if available -= int64(next + 2*entryBytes); available < 0 && (n > 0 || l.index.records > 0) {
+		frameLength := frameBytes(frames[n:])
+		if available -= int64(frameLength + 2*entryBytes); available < 0 && (n > 0 || l.index.records > 0) {
 			break
 		}
-		n += next
+		n += frameLength
 	}
 	return n
 }
@@ -84,9 +84,9 @@ func (l *Log) writeRecords(frames []byte) error {
 		return err
 	}
 	records := 0
-	for n, next := 0, 0; n < len(frames); n += next {
-		next = frameBytes(frames[n:])
-		signFrame(frames[n:n+next], positionOf(l.number, l.size+int64(n)))
+	for n, frameLength := 0, 0; n < len(frames); n += frameLength {
+		frameLength = frameBytes(frames[n:])
+		setChecksums(frames[n:n+frameLength], positionOf(l.number, l.size+int64(n)))
 		records++
 	}
 	if err := l.freeSpace(int64(len(frames)) + indexFileBytes(2*records, 1+len(frames)/blockBytes)); err != nil {
@@ -96,23 +96,23 @@ func (l *Log) writeRecords(frames []byte) error {
 		l.firstRecordAt = l.opts.Now()
 	}
 	if _, err := l.file.WriteAt(frames, l.size); err != nil {
-		l.mayBeLonger = true
+		l.needsTruncate = true
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(frames) > 0 {
-		next := frameBytes(frames)
+		frameLength := frameBytes(frames)
 		h := readHead(frames)
-		l.index.add(l.size, l.size+int64(next), h.at, h.keys)
-		l.size += int64(next)
-		frames = frames[next:]
+		l.index.add(l.size, l.size+int64(frameLength), h.at, h.keys)
+		l.size += int64(frameLength)
+		frames = frames[frameLength:]
 	}
 	return nil
 }
 
-// prepareFile makes sure that the open segment has a file, and that the file ends where the next record
-// begins. Otherwise, after a restart, the rest of a failed write could look like records.
+// prepareFile creates the open segment's file if needed, and truncates the remains of a failed
+// write. Otherwise those remains could be read as records after a restart.
 func (l *Log) prepareFile() error {
 	if l.file == nil {
 		file, err := createSegment(l.path(l.number, recordsSuffix))
@@ -124,11 +124,11 @@ func (l *Log) prepareFile() error {
 		l.size = segmentHeadBytes
 		l.mu.Unlock()
 	}
-	if l.mayBeLonger {
+	if l.needsTruncate {
 		if err := l.file.Truncate(l.size); err != nil {
 			return err
 		}
-		l.mayBeLonger = false
+		l.needsTruncate = false
 	}
 	return nil
 }
@@ -144,8 +144,8 @@ func createSegment(path string) (*os.File, error) {
 	return file, nil
 }
 
-// seal writes the index of the open segment and begins the next segment. If we crash between the two,
-// or if the index cannot be written, it is made again from the segment.
+// seal writes the index of the open segment and starts the next segment. If writing the index fails
+// or is interrupted, the index is rebuilt later.
 func (l *Log) seal() {
 	if err := l.writeIndex(l.number, l.size, &l.index); err != nil {
 		l.saveError(err)
@@ -154,11 +154,11 @@ func (l *Log) seal() {
 		l.saveError(err)
 	}
 	l.file = nil
-	done := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, marks: l.marks}
+	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
 	entries := len(l.index.keys)
 	l.mu.Lock()
-	l.sealed = append(slices.Clip(l.sealed), done)
-	l.number, l.size, l.marks = l.number+1, 0, &marks{}
+	l.sealed = append(slices.Clip(l.sealed), sealedSegment)
+	l.number, l.size, l.segmentFlags = l.number+1, 0, &segmentFlags{}
 	l.index = index{keys: make([]uint64, 0, entries), starts: make([]uint32, 0, entries)}
 	l.mu.Unlock()
 	if err := l.prepareFile(); err != nil {
@@ -166,8 +166,8 @@ func (l *Log) seal() {
 	}
 }
 
-// writeIndex replaces an index file in one step. It does not sync the file, because an index that a
-// power failure has damaged is made again.
+// writeIndex atomically replaces an index file. It does not sync the file, because a damaged index
+// can be rebuilt.
 func (l *Log) writeIndex(number uint32, size int64, x *index) error {
 	path := l.path(number, indexSuffix)
 	if err := os.WriteFile(path+tempSuffix, x.encode(size), 0o600); err != nil {
@@ -178,17 +178,17 @@ func (l *Log) writeIndex(number uint32, size int64, x *index) error {
 
 // maintain seals the open segment if it is full or old, and removes segments that exceed the limits.
 func (l *Log) maintain() {
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	if l.closed {
 		return
 	}
 	if l.index.records > 0 && (l.size+l.index.bytes() >= l.segmentBytes() || l.isOld()) {
 		l.seal()
 	}
-	kept := l.oldestReadable()
+	cutoff := l.oldestReadable()
 	for _, s := range l.sealed {
-		if s.newest < kept && l.canRemove(s) {
+		if s.newest < cutoff && l.canRemove(s) {
 			if err := l.remove(s); err != nil {
 				l.saveError(err)
 				break
@@ -198,15 +198,15 @@ func (l *Log) maintain() {
 	l.report(l.freeSpace(0))
 }
 
-// isOld reports whether the open segment has to be sealed because of its age. Otherwise its first
-// records would be kept too long, because a segment is removed as a whole. It is also old if the clock
-// was set back.
+// isOld reports whether the open segment should be sealed because of its age. Segments are removed
+// whole, so a long-lived segment would keep its first records too long. isOld also returns true if
+// the clock was set back.
 func (l *Log) isOld() bool {
 	age := l.opts.Now().Sub(l.firstRecordAt)
-	return l.opts.Retention > 0 && (age < 0 || age > l.opts.Retention/segments)
+	return l.opts.Retention > 0 && (age < 0 || age > l.opts.Retention/minSegments)
 }
 
-// oldestReadable returns the time of the oldest records that can still be read, in Unix milliseconds.
+// oldestReadable returns the retention cutoff in Unix milliseconds.
 func (l *Log) oldestReadable() int64 {
 	if l.opts.Retention == 0 {
 		return math.MinInt64
@@ -224,11 +224,11 @@ func (l *Log) maxBytes() int64 {
 
 // freeSpace removes the oldest segments until n more bytes fit into the limit.
 func (l *Log) freeSpace(n int64) error {
-	bound := l.maxBytes()
-	if bound == 0 {
+	limit := l.maxBytes()
+	if limit == 0 {
 		return nil
 	}
-	for l.Stats().Bytes+n > bound && len(l.sealed) > 0 && l.canRemove(l.sealed[0]) {
+	for l.Stats().Bytes+n > limit && len(l.sealed) > 0 && l.canRemove(l.sealed[0]) {
 		if err := l.remove(l.sealed[0]); err != nil {
 			return err
 		}
@@ -236,13 +236,13 @@ func (l *Log) freeSpace(n int64) error {
 	return nil
 }
 
-// canRemove reports whether a segment may be removed. While the open segment has no file, the newest
-// sealed one has to stay. After a restart the next segment gets its number from that file, and
-// positions must rise.
+// canRemove reports whether a segment may be removed. While the open segment has no file, the
+// newest sealed segment must stay. Otherwise numbering would restart after a restart, and positions
+// must never decrease.
 func (l *Log) canRemove(s *segment) bool { return l.file != nil || s != l.sealed[len(l.sealed)-1] }
 
-// remove removes the records before the index, because the next start removes an index without
-// records. A read that has the file open can continue.
+// remove deletes a segment. It deletes the index last, because Open cleans up orphaned indexes.
+// Reads that have the file open can continue.
 func (l *Log) remove(s *segment) error {
 	s.removed.Store(true)
 	for _, suffix := range []string{recordsSuffix, indexSuffix} {
@@ -269,15 +269,15 @@ func removeDigits(text string) string {
 // saveError saves an error for the next report.
 func (l *Log) saveError(err error) { l.nextError = err }
 
-// report raises an alarm about lost records and failed files. It does so at most once a minute, and
-// less and less often while the reason stays the same.
+// report logs an alarm about lost records and file errors, at most once a minute. While the cause
+// stays the same, the alarms become less frequent.
 func (l *Log) report(err error) {
 	if err != nil {
 		l.saveError(err)
 	}
 	lost, now := l.queue.lostRecords(), l.opts.Now()
-	sinceAlarm := now.Sub(l.alarm)
-	if lost == l.reported && l.nextError == nil || sinceAlarm >= 0 && sinceAlarm < shortestAlarmPause {
+	sinceAlarm := now.Sub(l.lastAlarmAt)
+	if lost == l.reportedLost && l.nextError == nil || sinceAlarm >= 0 && sinceAlarm < shortestAlarmPause {
 		return
 	}
 	cause := l.nextError
@@ -286,17 +286,17 @@ func (l *Log) report(err error) {
 	}
 	reason := removeDigits(cause.Error())
 	switch isSameReason := reason == l.lastAlarm && sinceAlarm >= 0; {
-	case isSameReason && sinceAlarm < l.pause:
+	case isSameReason && sinceAlarm < l.alarmPause:
 		return
-	case isSameReason && sinceAlarm < 2*l.pause:
-		l.pause = min(2*l.pause, longestAlarmPause)
+	case isSameReason && sinceAlarm < 2*l.alarmPause:
+		l.alarmPause = min(2*l.alarmPause, longestAlarmPause)
 	default:
-		l.pause = shortestAlarmPause
+		l.alarmPause = shortestAlarmPause
 	}
 	l.lastAlarm = reason
-	if lost > l.reported {
-		cause = fmt.Errorf("%d records were lost: %w", lost-l.reported, cause)
+	if lost > l.reportedLost {
+		cause = fmt.Errorf("%d records were lost: %w", lost-l.reportedLost, cause)
 	}
 	l.opts.Logger.Error("alarm", "error", fmt.Errorf("the log in %s: %w", l.dir, cause))
-	l.reported, l.alarm, l.nextError = lost, now, nil
+	l.reportedLost, l.lastAlarmAt, l.nextError = lost, now, nil
 }

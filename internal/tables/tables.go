@@ -1,5 +1,5 @@
-// Package tables has a table in the formats in which people deliver tables. Tests use it to try every
-// command and page that reads tables with all formats.
+// Package tables renders a test table in the many formats that users upload. Tests use it to try
+// each command and page with every format.
 package tables
 
 import (
@@ -13,29 +13,30 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 )
 
-// AllFormats returns one table in many formats, by the name of the format. Each line has the cells of a
-// row, separated by commas. The first line has the titles, and no program reads the last column.
+// AllFormats returns the table in many formats, keyed by the name of the format. Each element of
+// table is a row of comma-separated cells. The first row is the header. The last column must be one
+// that the program under test ignores.
 func AllFormats(t testing.TB, table []string) map[string]string {
 	text := strings.Join(table, "\n") + "\n"
-	empty := strings.Repeat(",", strings.Count(table[0], ","))
-	gb, err := simplifiedchinese.GB18030.NewEncoder().String(text)
+	emptyCells := strings.Repeat(",", strings.Count(table[0], ","))
+	gb18030Text, err := simplifiedchinese.GB18030.NewEncoder().String(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return map[string]string{
 		"plain":                  text,
 		"tabs":                   strings.ReplaceAll(text, ",", "\t"),
-		"a title above":          "十二月" + empty + "\n" + empty + "\n" + text,
-		"remarks below":          text + empty + "\n注：以上数据已核实" + empty + "\n共2条" + empty + "\n",
+		"a title above":          "十二月" + emptyCells + "\n" + emptyCells + "\n" + text,
+		"remarks below":          text + emptyCells + "\n注：以上数据已核实" + emptyCells + "\n共2条" + emptyCells + "\n",
 		"the header again":       table[0] + "\n" + table[1] + "\n" + table[0] + "\n" + table[2] + "\n",
 		"semicolons":             strings.ReplaceAll(text, ",", ";"),
-		"GB 18030 and tabs":      strings.ReplaceAll(gb, ",", "\t"),
+		"GB 18030 and tabs":      strings.ReplaceAll(gb18030Text, ",", "\t"),
 		"columns without titles": strings.ReplaceAll(text, "\n", ",,\n"),
 		"marks around values":    changeCells(table, func(cell string) string { return "`" + cell }),
 		"quotes inside quotes":   changeCells(table, func(cell string) string { return `"""` + cell + `"""` }),
 		"kept as text":           changeCells(table, func(cell string) string { return `="` + cell + `"` }),
-		"a workbook":             workbookOf(t, table, 0),
-		"JSON":                   jsonOf(t, table),
+		"a workbook":             toWorkbook(t, table, 0),
+		"JSON":                   toJSON(t, table),
 	}
 }
 
@@ -53,11 +54,11 @@ func changeCells(table []string, change func(string) string) string {
 }
 
 // FilteredWorkbook returns a table as a workbook whose filter hides the last row.
-func FilteredWorkbook(t testing.TB, table []string) string { return workbookOf(t, table, len(table)) }
+func FilteredWorkbook(t testing.TB, table []string) string { return toWorkbook(t, table, len(table)) }
 
-// workbookOf returns a workbook with the table on its first sheet, and another sheet after it. Hidden
-// is the number of a row to hide; zero for none.
-func workbookOf(t testing.TB, table []string, hiddenRow int) string {
+// toWorkbook returns an Excel workbook with the table on the first of two sheets. hiddenRow is the
+// number of a row to hide, or 0.
+func toWorkbook(t testing.TB, table []string, hiddenRow int) string {
 	book := excelize.NewFile()
 	for i, line := range table {
 		cells := strings.Split(line, ",")
@@ -83,8 +84,8 @@ func workbookOf(t testing.TB, table []string, hiddenRow int) string {
 	return text.String()
 }
 
-// jsonOf returns the table as JSON without the last column, because unknown fields are refused.
-func jsonOf(t testing.TB, table []string) string {
+// toJSON returns the table as JSON without the last column, because unknown fields are refused.
+func toJSON(t testing.TB, table []string) string {
 	titles, text := strings.Split(table[0], ","), ""
 	for _, line := range table[1:] {
 		object := map[string]string{}

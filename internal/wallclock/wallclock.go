@@ -1,6 +1,6 @@
-// Package wallclock has the time with which the program dates commands, reads dates and judges
-// deadlines. It is the time of the machine, except in a test network in which time has passed
-// (`risknet testnet later`). Timeouts, measurements and certificates use package time instead.
+// Package wallclock provides the time for timestamps, dates and business deadlines. It is the
+// system time, except in a test network whose clock was advanced with `risknet testnet later`.
+// Timeouts, measurements and certificates use package time instead.
 package wallclock
 
 import (
@@ -18,21 +18,21 @@ var offset atomic.Int64
 // Now returns the present time.
 func Now() time.Time { return At(time.Now()) }
 
-// At returns the time that this clock shows for a time of the machine, such as the time of a file.
+// At converts a system time, such as a file's modification time, to this clock.
 func At(t time.Time) time.Time { return t.Add(time.Duration(offset.Load())) }
 
 // Until returns the time that is left until t.
 func Until(t time.Time) time.Duration { return t.Sub(Now()) }
 
-// offsetFile is the file beside the profiles of a test network that says how far its clocks are ahead.
+// offsetFile stores a test network's clock offset, in the directory of its profiles (client
+// configuration files).
 const offsetFile = "clock.ahead"
 
-// ReadOffset returns how far the clock is ahead for the profiles in a directory. It is zero if time
-// was never moved there.
+// ReadOffset returns the clock offset stored in a profile directory, or zero if there is none.
 func ReadOffset(profileDir string) (time.Duration, error) {
 	path := filepath.Join(profileDir, offsetFile)
 	if _, err := os.Stat(path); err != nil {
-		return 0, nil //nolint:nilerr // if the directory cannot be read, the reader of the profile says so
+		return 0, nil //nolint:nilerr // loading the profile reports an unreadable directory
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -45,7 +45,7 @@ func ReadOffset(profileDir string) (time.Duration, error) {
 	return ahead, nil
 }
 
-// Advance sets the clock further ahead for the profiles in a directory.
+// Advance increases the clock offset stored in a profile directory.
 func Advance(profileDir string, by time.Duration) error {
 	ahead, err := ReadOffset(profileDir)
 	if err != nil {
@@ -54,7 +54,7 @@ func Advance(profileDir string, by time.Duration) error {
 	return os.WriteFile(filepath.Join(profileDir, offsetFile), []byte((ahead+by).String()+"\n"), 0o600)
 }
 
-// Follow sets the clock of this process to the clock of the profiles in a directory.
+// Follow applies the clock offset stored in a profile directory to this process.
 func Follow(profileDir string) error {
 	ahead, err := ReadOffset(profileDir)
 	offset.Store(int64(ahead))
