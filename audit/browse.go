@@ -11,29 +11,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxStride is the largest number of leaves that [Log.Back] reads at a time. The bundles that have these leaves are
-// fetched together.
+// maxStride is the maximum number of leaves (ledger entries) that [Log.Back] fetches in one step.
 const maxStride = ahead * ledger.TileWidth
 
-// Span is a part of a ledger.
+// Span is a range of leaves.
 type Span struct {
-	From, Until uint64 // indexes of the first leaf, and of the leaf after the last one
+	From, Until uint64 // From is inclusive, Until is exclusive
 }
 
-// Back reads a part of a checkpoint's ledger backwards, from the newest leaf to the oldest. It
-// returns a line for each leaf that matches the filter, but at most limit lines, and reads at most
-// the given number of leaves. Rest is the part of the span that Back has not read.
-func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, leaves int) (lines []*Line, rest Span, err error) {
+// Back reads a span of the ledger from newest to oldest, and returns a line for each leaf that
+// matches the filter. It stops after limit lines or maxLeaves leaves. rest is the unread part of
+// the span.
+func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
-	end := rest.Until - min(rest.Until, uint64(leaves))
-	stride := uint64(ledger.TileWidth) // starts with one bundle, because a bundle can have 16 MiB
+	end := rest.Until - min(rest.Until, uint64(maxLeaves))
+	stride := uint64(ledger.TileWidth) // start small: one bundle of leaves can be 16 MiB
 	for ; rest.Until > max(rest.From, end) && len(lines) < limit; stride = min(2*stride, maxStride) {
 		first := max(rest.From, end, (rest.Until-1)/stride*stride)
-		found, err := l.readLines(ctx, signed, Span{first, rest.Until}, filter, limit-len(lines))
+		newLines, err := l.readLines(ctx, signed, Span{first, rest.Until}, filter, limit-len(lines))
 		if err != nil {
 			return nil, rest, err
 		}
-		lines = append(lines, found...)
+		lines = append(lines, newLines...)
 		if rest.Until = first; len(lines) == limit {
 			rest.Until = lines[limit-1].Leaf
 		}
@@ -41,14 +40,14 @@ func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter
 	return lines, rest, nil
 }
 
-// readLines returns the last lines of a span that match the filter, newest first, but not more than limit.
+// readLines returns up to limit of the newest matching lines in a span, newest first.
 func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter Filter, limit int) ([]*Line, error) {
-	type foundLine struct {
+	type matchingLine struct {
 		line    *Line
-		leaf    *risk.Leaf // nil, unless addNote has to read the note of the command
+		leaf    *risk.Leaf // set only if addNote must fetch the command's note
 		command *risk.Command
 	}
-	var found []foundLine
+	var matches []matchingLine
 	err := l.Leaves(ctx, span.From, span.Until, func(first uint64, leaves [][]byte) error {
 		if err := l.verifyLeaves(ctx, signed.Checkpoint, first, leaves); err != nil {
 			return err
@@ -62,19 +61,19 @@ func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter F
 			switch {
 			case !filter.matches(line):
 			case noteIndex(leaf, command) >= 0:
-				found = append(found, foundLine{line, leaf, command})
+				matches = append(matches, matchingLine{line, leaf, command})
 			default:
-				found = append(found, foundLine{line: line})
+				matches = append(matches, matchingLine{line: line})
 			}
 		}
-		found = slices.Delete(found, 0, max(0, len(found)-limit))
+		matches = slices.Delete(matches, 0, max(0, len(matches)-limit))
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	lines := make([]*Line, 0, len(found))
-	for _, entry := range slices.Backward(found) {
+	lines := make([]*Line, 0, len(matches))
+	for _, entry := range slices.Backward(matches) {
 		if entry.leaf != nil {
 			if err := l.addNote(ctx, entry.line, entry.leaf, entry.command); err != nil {
 				return nil, err
@@ -85,9 +84,9 @@ func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter F
 	return lines, nil
 }
 
-// SizeAt returns the number of leaves that the ledger of a checkpoint had at a time. It reads about twenty leaves.
-// The time of a leaf is from the leader's clock, which may be wrong by a few seconds. So the result can be wrong by
-// the leaves of a few seconds.
+// SizeAt returns the size of the ledger at a time, using a binary search over about twenty leaves.
+// Leaf times come from the leader's clock, so the result can be off by a few seconds' worth of
+// leaves.
 func (l *Log) SizeAt(ctx context.Context, signed *Signed, at time.Time) (uint64, error) {
 	var readErr error
 	isLater := func(index uint64) bool {

@@ -16,11 +16,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ChangedError means that a ledger does not begin with the leaves that an earlier audit has
-// verified. As evidence, the directory of the audit has two signed checkpoints that contradict each
-// other.
+// ChangedError means that the ledger no longer begins with the entries (leaves) that an earlier
+// audit verified. As evidence, the audit directory contains two signed checkpoints that contradict
+// each other.
 type ChangedError struct {
-	Before            uint64 // number of leaves that the earlier audit has verified
+	Before            uint64 // number of leaves that the earlier audit verified
 	dir               string
 	currentCheckpoint *Signed
 }
@@ -30,17 +30,16 @@ func (e *ChangedError) Error() string {
 		e.Before, filepath.Join(e.dir, keptCheckpoint), filepath.Join(e.dir, keptContradiction))
 }
 
-// ShorterError means that a node shows fewer leaves than were verified before.
+// ShorterError means that a node reports fewer leaves than an earlier audit verified.
 type ShorterError struct{ Size, Before uint64 }
 
 func (e *ShorterError) Error() string {
 	return fmt.Sprintf("the node shows %d leaves, and %d were verified before; if it does not catch up, its history was changed", e.Size, e.Before)
 }
 
-// extend applies leaves like [Replica.Extend], until the replica has size leaves. The checkpoint
-// must be signed by a node, and must cover these leaves. If the replica is kept for the next audit,
-// extend also saves two pieces of evidence for the case that the node changes its history later:
-// the signed checkpoint, and the proof that the last leaf was in the ledger of this checkpoint.
+// extend is like [Replica.Extend] for a signed checkpoint. If the replica is kept for the next
+// audit, extend also saves the checkpoint and an inclusion proof for the last leaf. They serve as
+// evidence if the node later changes its history.
 func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {
 		return err
@@ -49,7 +48,7 @@ func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error
 		return err
 	}
 	r.signed = signed
-	if !r.hasNoLeaves() {
+	if !r.isStateOnly() {
 		return nil
 	}
 	lastLeaf, err := proveHash(0, signed.Size, r.Head().Size-1, r.tree(ctx))
@@ -63,9 +62,9 @@ func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error
 	return durable.ReplaceFile(filepath.Join(r.dir, keptLastProof), data)
 }
 
-// compareKept compares a checkpoint with the checkpoint that an earlier audit has saved in the
-// directory, if there is one.
-func (l *Log) compareKept(ctx context.Context, dir string, signed *Signed) error {
+// compareWithSavedCheckpoint verifies that signed extends the checkpoint that an earlier audit
+// saved in dir, if any.
+func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed *Signed) error {
 	note, err := os.ReadFile(filepath.Join(dir, keptCheckpoint))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -75,7 +74,7 @@ func (l *Log) compareKept(ctx context.Context, dir string, signed *Signed) error
 	}
 	old, err := l.open(note)
 	if errors.Is(err, ledger.ErrOtherKeys) {
-		return nil // the profile now names another node
+		return nil // the earlier audit used a different node
 	}
 	if err != nil {
 		return &KeptError{dir, "has no checkpoint that can be read"}
@@ -122,23 +121,23 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 	if err != nil {
 		return nil, err
 	}
-	var keptLeaf EvidenceLeaf
-	if err := json.Unmarshal(data, &keptLeaf); err != nil {
+	var savedLeaf EvidenceLeaf
+	if err := json.Unmarshal(data, &savedLeaf); err != nil {
 		return nil, err
 	}
-	currentLeaf, err := proveHash(1, e.currentCheckpoint.Size, keptLeaf.Index, log.Hashes(ctx, e.currentCheckpoint.Checkpoint))
-	if err == nil && bytes.Equal(currentLeaf.Hash, keptLeaf.Hash) {
+	currentLeaf, err := proveHash(1, e.currentCheckpoint.Size, savedLeaf.Index, log.Hashes(ctx, e.currentCheckpoint.Checkpoint))
+	if err == nil && bytes.Equal(currentLeaf.Hash, savedLeaf.Hash) {
 		err = errors.New("the last leaf of the earlier audit is unchanged, and there is no proof of an older leaf")
 	}
-	return &Evidence{Kind: TwoHistories, Heads: heads, Leaves: []EvidenceLeaf{keptLeaf, currentLeaf}}, err
+	return &Evidence{Kind: TwoHistories, Heads: heads, Leaves: []EvidenceLeaf{savedLeaf, currentLeaf}}, err
 }
 
-// errChainComplete ends the reading of a ledger in readChain.
+// errChainComplete makes readChain stop early.
 var errChainComplete = errors.New("the chain is complete")
 
-// readChain collects the commands that prove which key the accused node has: the founding of the
-// network, the commands that add keys of the hub, and the record of the node. It reads the ledger
-// from its beginning until it has them all, because these commands are usually there.
+// readChain collects the commands that prove the accused node's key: the founding of the network,
+// the additions of the administrator's (hub's) keys, and the node's registration. These are usually
+// near the start of the ledger, so readChain stops as soon as it has them all.
 func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) error {
 	keyCount := 0
 	err := m.Log.Leaves(ctx, 0, signed.Size, func(first uint64, leaves [][]byte) error {
@@ -168,14 +167,14 @@ func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) er
 }
 
 // findContradictions compares the newest checkpoint of each node with the verified ledger. It skips
-// nodes whose records could not be read, because these nodes would probably not answer now either.
+// nodes that were already unreachable according to reports.
 func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports []NodeReport) ([]Alarm, error) {
-	all, err := r.store.Nodes()
+	allNodes, err := r.store.Nodes()
 	if err != nil {
 		return nil, err
 	}
 	m := &Monitor{Log: r.log, Network: r.options.Network, Nodes: nodes, replica: r, last: r.signed, reported: map[string]bool{}}
-	for _, n := range all {
+	for _, n := range allNodes {
 		if slices.ContainsFunc(reports, func(report NodeReport) bool { return report.Name == n.Name && report.Err != nil && !report.Wrong }) {
 			continue
 		}
@@ -184,8 +183,8 @@ func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports [
 	return m.alarms, ctx.Err()
 }
 
-// proveHash returns the proof that a ledger of the given size has a leaf. The proof has the hash of
-// the leaf instead of its data. HeadIndex is the index of the ledger's checkpoint in
+// proveHash returns an inclusion proof for a leaf in a ledger of the given size. The proof contains
+// the leaf's hash instead of its data. headIndex is the index of that ledger's checkpoint in
 // [Evidence.Heads].
 func proveHash(headIndex int, size, index uint64, readHashes ledger.HashReader) (EvidenceLeaf, error) {
 	var hash [1]ledger.Hash

@@ -17,40 +17,42 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// Exchange has the messages between institutions that were read from their nodes. They are about
-// holds (requests not to pay out the money of an order yet) and order warnings. The signatures
-// prove that the messages and receipts are genuine. Nothing proves that a node had no other
-// messages, so the reader of an Exchange must trust the person who made it.
+// Exchange contains the messages between institutions, as read from their nodes. Each message
+// concerns a hold or a warning. A hold is a request not to pay out an order yet, and a warning is
+// about suspicious orders.
+//
+// Signatures prove that the messages and receipts are genuine. Nothing proves that they are
+// complete, so a reader must trust whoever created the Exchange.
 type Exchange struct {
 	Network  string    `json:"network"`
-	Size     uint64    `json:"ledger_size"` // size of the ledger that has named these nodes
+	Size     uint64    `json:"ledger_size"` // size of the ledger that the nodes were taken from
 	AtMs     int64     `json:"read_at_ms"`
 	Readings []Reading `json:"nodes"`
 }
 
-// Reading has the messages of one node, or the reason why they were not read. An Exchange can have
-// two readings of the same node.
+// Reading contains the messages of one node, or the error from reading them. A node may be read
+// twice.
 type Reading struct {
 	Node        string               `json:"node"`
-	Institution string               `json:"institution"` // empty if the ledger names no node with this address
+	Institution string               `json:"institution"` // empty if the address is not in the ledger
 	Error       string               `json:"error,omitempty"`
 	Messages    []*apiv1.KeptMessage `json:"messages"`
 }
 
-// Ask reads the messages about a hold or warning from the node at an address. The argument about is the id of the
-// hold or warning. If it is empty, Ask reads all messages.
-type Ask func(ctx context.Context, address, about string, group func(*apiv1.KeptMessage)) error
+// Ask reads messages from the node at an address and calls visit for each. about is the id of a
+// hold or warning, or "" for all messages.
+type Ask func(ctx context.Context, address, threadID string, group func(*apiv1.KeptMessage)) error
 
-// AskAs returns an Ask that reads with the rights of a profile. If a node does not know the hold or
-// warning, this is not an error, but the node has no messages.
+// AskAs returns an Ask that uses the credentials of a profile. It treats an unknown hold or warning
+// as having no messages.
 func AskAs(profile *client.Profile) Ask {
-	return func(ctx context.Context, address, about string, group func(*apiv1.KeptMessage)) error {
+	return func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error {
 		c, err := client.Dial(profile, address)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		err = c.PartnerMessages(ctx, about, func(k *apiv1.KeptMessage) error { group(k); return nil })
+		err = c.PartnerMessages(ctx, threadID, func(msg *apiv1.KeptMessage) error { visit(msg); return nil })
 		if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Status.Code().String() == "NotFound" {
 			return nil
 		}
@@ -58,13 +60,15 @@ func AskAs(profile *client.Profile) Ask {
 	}
 }
 
-// ReadBoth reads the messages of the node at an address, and of the other nodes of its institution,
-// because any node can lack some messages. Then it reads the nodes of all institutions with which
-// this institution has exchanged messages. It returns an error if the first node fails or the
-// context ends. If another node fails, its reading has the error.
-func (s *Signers) ReadBoth(ctx context.Context, address, about string, ask Ask) (*Exchange, error) {
+// ReadBoth reads both sides of an institution's conversations. It starts with the node at address.
+// It then reads all nodes of the institutions that occur in that node's messages, because any one
+// node may lack some messages.
+//
+// It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
+// in their readings.
+func (s *Signers) ReadBoth(ctx context.Context, address, threadID string, read Ask) (*Exchange, error) {
 	first := Reading{Node: address}
-	if err := ask(ctx, address, about, func(k *apiv1.KeptMessage) { first.Messages = append(first.Messages, k) }); err != nil {
+	if err := read(ctx, address, threadID, func(msg *apiv1.KeptMessage) { first.Messages = append(first.Messages, msg) }); err != nil {
 		return nil, err
 	}
 	if n := s.nodeAt(address); n != nil {
@@ -72,35 +76,34 @@ func (s *Signers) ReadBoth(ctx context.Context, address, about string, ask Ask) 
 	}
 	e := &Exchange{Network: s.Network, Size: s.Size, Readings: []Reading{first}}
 	threadIDs, partners := map[string]bool{}, map[string]bool{}
-	for _, k := range first.Messages {
-		if m := contentOf(k); m.From != m.To {
+	for _, msg := range first.Messages {
+		if m := decodeUnverified(msg); m.From != m.To {
 			threadIDs[m.About], partners[m.From], partners[m.To] = true, true, true
 		}
 	}
-	e.readNodes(ctx, s.currentNodesOf(partners, address), about, ask, func(k *apiv1.KeptMessage) bool {
-		m := contentOf(k)
+	e.readNodes(ctx, s.currentNodesByInstitution(partners, address), threadID, read, func(msg *apiv1.KeptMessage) bool {
+		m := decodeUnverified(msg)
 		return m.From != m.To && (threadIDs[m.About] || m.From == first.Institution || m.To == first.Institution)
 	})
-	// Perhaps an institution has received a missing message after its nodes were read. So these
-	// nodes are read again.
+	// A message may have arrived after the receiver's nodes were read, so read those nodes again.
 	missing, lackingInstitutions := e.findMissing()
-	e.readNodes(ctx, s.currentNodesOf(lackingInstitutions, ""), about, ask, func(k *apiv1.KeptMessage) bool { return missing[sha256.Sum256(k.GetSigned().GetMessage())] })
+	e.readNodes(ctx, s.currentNodesByInstitution(lackingInstitutions, ""), threadID, read, func(msg *apiv1.KeptMessage) bool { return missing[sha256.Sum256(msg.GetSigned().GetMessage())] })
 	e.AtMs = wallclock.Now().UnixMilli()
 	return e, ctx.Err()
 }
 
-// contentOf decodes a message without verifying it. The result is empty if the message cannot be
-// read.
-func contentOf(k *apiv1.KeptMessage) *apiv1.PartnerMessage {
+// decodeUnverified returns the content of a message, or an empty message if it is malformed.
+func decodeUnverified(msg *apiv1.KeptMessage) *apiv1.PartnerMessage {
 	m := &apiv1.PartnerMessage{}
-	if m.UnmarshalVT(k.GetSigned().GetMessage()) != nil {
+	if m.UnmarshalVT(msg.GetSigned().GetMessage()) != nil {
 		return &apiv1.PartnerMessage{}
 	}
 	return m
 }
 
-// currentNodesOf returns the present nodes of each institution, except the node at the excluded address.
-func (s *Signers) currentNodesOf(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
+// currentNodesByInstitution returns the current nodes of each institution, except the node at
+// excludedAddress.
+func (s *Signers) currentNodesByInstitution(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
 	nodes := map[string][]*Signer{}
 	for institution := range institutions {
 		nodes[institution] = slices.DeleteFunc(s.currentNodes(institution), func(n *Signer) bool { return n.API == excludedAddress })
@@ -108,8 +111,8 @@ func (s *Signers) currentNodesOf(institutions map[string]bool, excludedAddress s
 	return nodes
 }
 
-// readNodes reads the nodes of several institutions at the same time, and adds the wanted messages.
-func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Signer, about string, ask Ask, isWanted func(*apiv1.KeptMessage) bool) {
+// readNodes reads the institutions concurrently and adds the messages for which isWanted is true.
+func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Signer, threadID string, read Ask, isWanted func(*apiv1.KeptMessage) bool) {
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	for institution, nodes := range institutions {
@@ -117,9 +120,9 @@ func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Sig
 			list := make([]Reading, 0, len(nodes))
 			for _, n := range nodes {
 				r := Reading{Node: n.Name, Institution: institution}
-				err := ask(ctx, n.API, about, func(k *apiv1.KeptMessage) {
-					if isWanted(k) {
-						r.Messages = append(r.Messages, k)
+				err := read(ctx, n.API, threadID, func(msg *apiv1.KeptMessage) {
+					if isWanted(msg) {
+						r.Messages = append(r.Messages, msg)
 					}
 				})
 				if err != nil {
@@ -136,7 +139,7 @@ func (e *Exchange) readNodes(ctx context.Context, institutions map[string][]*Sig
 	slices.SortStableFunc(e.Readings[1:], func(a, b Reading) int { return strings.Compare(a.Institution, b.Institution) })
 }
 
-// answeredInstitutions returns the institutions of which at least one node has answered.
+// answeredInstitutions returns the institutions with at least one node that answered.
 func (e *Exchange) answeredInstitutions() map[string]bool {
 	answered := map[string]bool{}
 	for _, r := range e.Readings {
@@ -147,8 +150,8 @@ func (e *Exchange) answeredInstitutions() map[string]bool {
 	return answered
 }
 
-// unreadInstitutions returns the institutions of which at least one node has not answered. This
-// node may have messages that the other nodes lack.
+// unreadInstitutions returns the institutions with at least one node that failed. That node may
+// hold messages that the others lack.
 func (e *Exchange) unreadInstitutions() map[string]bool {
 	unreadInstitutions := map[string]bool{}
 	for _, r := range e.Readings {
@@ -157,7 +160,7 @@ func (e *Exchange) unreadInstitutions() map[string]bool {
 	return unreadInstitutions
 }
 
-// WhyNot returns a text with the reasons why no node of an institution was read.
+// WhyNot describes why none of an institution's nodes could be read.
 func (e *Exchange) WhyNot(institution string) string {
 	var reasons []string
 	for _, r := range e.Readings {
@@ -174,27 +177,27 @@ func (e *Exchange) WhyNot(institution string) string {
 // findMissing returns the messages that only one of the two institutions has, and the institutions
 // that lack them.
 func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitutions map[string]bool) {
-	type known struct {
+	type messageState struct {
 		*apiv1.PartnerMessage
 		received bool
-		at       map[string]bool
+		heldBy   map[string]bool
 	}
-	all := map[ledger.Hash]*known{}
+	states := map[ledger.Hash]*messageState{}
 	for _, r := range e.Readings {
-		for _, k := range r.Messages {
-			hash := sha256.Sum256(k.GetSigned().GetMessage())
-			if all[hash] == nil {
-				all[hash] = &known{PartnerMessage: contentOf(k), at: map[string]bool{}}
+		for _, msg := range r.Messages {
+			hash := sha256.Sum256(msg.GetSigned().GetMessage())
+			if states[hash] == nil {
+				states[hash] = &messageState{PartnerMessage: decodeUnverified(msg), heldBy: map[string]bool{}}
 			}
-			all[hash].received = all[hash].received || k.GetReceipt() != nil
-			all[hash].at[r.Institution] = true
+			states[hash].received = states[hash].received || msg.GetReceipt() != nil
+			states[hash].heldBy[r.Institution] = true
 		}
 	}
 	answered := e.answeredInstitutions()
 	messages, lackingInstitutions = map[ledger.Hash]bool{}, map[string]bool{}
-	for hash, m := range all {
-		if at := missingAt(m.PartnerMessage, m.received, m.at, answered, e.unreadInstitutions()); at != "" && m.From != m.To {
-			messages[hash], lackingInstitutions[at] = true, true
+	for hash, m := range states {
+		if institution := missingAt(m.PartnerMessage, m.received, m.heldBy, answered, e.unreadInstitutions()); institution != "" && m.From != m.To {
+			messages[hash], lackingInstitutions[institution] = true, true
 		}
 	}
 	return messages, lackingInstitutions
@@ -208,18 +211,18 @@ func (e *Exchange) Only(threads []*Correspondence) {
 	}
 	for i := range e.Readings {
 		r := &e.Readings[i]
-		r.Messages = slices.DeleteFunc(slices.Clone(r.Messages), func(k *apiv1.KeptMessage) bool {
-			m := contentOf(k)
+		r.Messages = slices.DeleteFunc(slices.Clone(r.Messages), func(msg *apiv1.KeptMessage) bool {
+			m := decodeUnverified(msg)
 			return !threadIDs[m.About] || m.About != "" && m.From == m.To
 		})
 	}
 }
 
-// ErrChanged means that a file differs from the output of [Exchange.Encode].
+// ErrChanged means that a file is not the unmodified output of [Exchange.Encode].
 var ErrChanged = errors.New("is no file of `risknet audit messages --out`, or was changed or cut since")
 
-// Encode returns the content of a file: JSON whose last field is the SHA-256 of everything before
-// it. The hash detects accidental changes. Forged messages are detected by their signatures.
+// Encode returns e as JSON whose last field is the SHA-256 of everything before it. The hash only
+// detects accidental changes. The messages' signatures detect forgery.
 func (e *Exchange) Encode() ([]byte, error) {
 	data, err := json.MarshalIndent(e, "", "  ")
 	if err != nil {
@@ -234,7 +237,7 @@ func checksumLine(data []byte) string {
 	return ",\n  \"sha256\": \"" + hex.EncodeToString(sum[:]) + "\"\n}\n"
 }
 
-// ReadExchange decodes a file that [Exchange.Encode] has made.
+// ReadExchange decodes the output of [Exchange.Encode].
 func ReadExchange(data []byte) (*Exchange, error) {
 	contentLength := len(data) - len(checksumLine(nil))
 	if contentLength < 0 || checksumLine(data[:contentLength]) != string(data[contentLength:]) {

@@ -8,19 +8,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// bodyReader reads the ledger and the bodies of its entries, such as a [Log].
+// bodyReader reads the ledger and the payloads (bodies) of its entries. [Log] implements it.
 type bodyReader interface {
 	Checkpoint(ctx context.Context) (*Signed, error)
 	Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error)
 }
 
-// listingReader returns the listings of tokens, such as a [client.Client].
+// listingReader looks up listings by token. [client.Client] implements it.
 type listingReader interface {
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
 
-// FindListing finds a listing by its id. A node finds listings by token only, so the token is read from the
-// ledger. FindListing returns nil if the network has no such listing, or has it no longer.
+// FindListing returns the listing with an id, or nil if it does not exist or no longer exists.
+// Nodes look up listings only by token (the hash of the listed identifier), so FindListing first
+// reads the token from the ledger.
 func FindListing(ctx context.Context, log bodyReader, node listingReader, id risk.ListingID) (*apiv1.Listing, error) {
 	signed, err := log.Checkpoint(ctx)
 	if err != nil || id.Leaf >= signed.Size {
@@ -31,17 +32,17 @@ func FindListing(ctx context.Context, log bodyReader, node listingReader, id ris
 		return nil, err
 	}
 	body, err := risk.DecodeListingBody(bodies[id.Item].Data)
-	if err != nil { // the body was destroyed, or the item is no listing
+	if err != nil { // the body was erased, or the item is not a listing
 		return nil, nil //nolint:nilerr // there is no such listing
 	}
 	token := []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
-	for _, kind := range risk.AllKinds() { // the entry has the kind, but its bundle can have 16 MiB
+	for _, kind := range risk.AllKinds() { // cheaper than fetching up to 16 MiB to read the kind
 		list, err := node.ListingsOf(ctx, kind.String(), token)
 		if err != nil {
 			return nil, err
 		}
-		if at := slices.IndexFunc(list, func(l *apiv1.Listing) bool { return l.Id == id.String() }); at >= 0 {
-			return list[at], nil
+		if i := slices.IndexFunc(list, func(l *apiv1.Listing) bool { return l.Id == id.String() }); i >= 0 {
+			return list[i], nil
 		}
 	}
 	return nil, nil

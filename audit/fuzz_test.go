@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// Evidence proves that a node has signed contradicting data. FuzzEvidence changes evidence against
-// the first of three nodes. The changed evidence must never accuse another node.
+// FuzzEvidence mutates the evidence that the first of three nodes signed contradictory data.
+// Mutated evidence must never accuse another node.
 func FuzzEvidence(f *testing.F) {
-	c := newTestCourt(f, 3)
+	court := newTestCourt(f, 3)
 	lateTime := time.UnixMilli(120_000)
-	for _, e := range []*Evidence{c.brokenPromise(), c.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
-		if err := c.chain.complete(e, c.id, nil); err != nil {
+	for _, e := range []*Evidence{court.brokenPromise(), court.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
+		if err := court.chain.complete(e, court.id, nil); err != nil {
 			f.Fatal(err)
 		}
 		data, err := e.Encode()
@@ -29,20 +29,20 @@ func FuzzEvidence(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data, leaf []byte) {
-		finding, err := VerifyEvidence(data, c.id, leaf)
+		finding, err := VerifyEvidence(data, court.id, leaf)
 		if err == nil && !slices.Equal(finding.Accused, []string{"node-0"}) {
 			t.Fatalf("accuses %q: %s", finding.Accused, finding.Text)
 		}
 	})
 }
 
-// FuzzProof changes proofs. If a changed proof is still valid, it must be about a leaf in the
-// ledger, or prove that the ledger has grown.
+// FuzzProof mutates ledger proofs. A proof that still verifies must not claim a leaf that is not in
+// the ledger, or a ledger that shrank.
 func FuzzProof(f *testing.F) {
-	c := newTestCourt(f, 3)
-	first := c.backdatedHead(nil).Leaves[0].Data
+	court := newTestCourt(f, 3)
+	first := court.backdatedHead(nil).Leaves[0].Data
 	leaves := [][]byte{first, append(bytes.Clone(first[:len(first)-1]), first[len(first)-1]^1)}
-	signer, key := c.signer(0), verifierOf(f, c)
+	signer, key := court.signer(0), firstNodeVerifier(f, court)
 	var edge ledger.Edge
 	var notes [][]byte
 	for _, leaf := range leaves {
@@ -82,9 +82,9 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-func verifierOf(f *testing.F, c *testCourt) ledger.Verifier {
+func firstNodeVerifier(f *testing.F, court *testCourt) ledger.Verifier {
 	f.Helper()
-	text, err := ledger.VerifierKey(bigOrigin, c.record(0).LogKey.Bytes[:])
+	text, err := ledger.VerifierKey(bigOrigin, court.record(0).LogKey.Bytes[:])
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// BenchmarkGrowth measures how long the first audit of a ledger takes, and how long the audit of
-// the next day takes, which has only 1,000 new commands to read. The peak of memory includes the
-// memory of the imitated node. Only Linux reports it.
+// BenchmarkGrowth measures how long the first audit of a ledger takes, and how long an incremental
+// audit of 1,000 new commands takes. The peak memory is reported only on Linux, and includes the
+// memory of the fake node.
 //
 //	go test ./audit -run '^$' -bench Growth -benchtime 3x
 func BenchmarkGrowth(b *testing.B) {
@@ -20,7 +20,7 @@ func BenchmarkGrowth(b *testing.B) {
 			l := newTestLedger(b)
 			l.reportMany(c.commands, c.lines)
 			log, keepDir := l.log(), b.TempDir()
-			_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // resets the peak of memory
+			_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // reset the peak memory
 			verify := func() time.Duration {
 				began := time.Now()
 				r, _, err := Verify(b.Context(), log, Options{Network: l.id, Keep: keepDir})

@@ -15,17 +15,18 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If an audit keeps its replica, the next audit has to read only the new leaves. The directory has:
+// An audit rebuilds the network's state by applying the ledger's entries (leaves) to a replica.
+// If the replica is kept, the next audit reads only new leaves. Its directory contains:
 //
-//	state/      the state after the last leaf, and the tree's right edge
+//	state/      the state after the last leaf, and the Merkle tree's right edge
 //	seal        the hash of the state when it was closed; see store.Seal
-//	checkpoint  the newest signed note that the leaves match, for `audit prove --since`
-//	last        the proof that the last leaf is in the ledger of that note
-//	contradicts a signed note that contradicts checkpoint; see [ChangedError]
-//	signers     the nodes that the ledger has named, for `audit messages`
+//	checkpoint  the newest signed checkpoint that covers the leaves, for `audit prove --since`
+//	last        the inclusion proof of the last leaf for that checkpoint
+//	contradicts a signed checkpoint that contradicts the saved one; see [ChangedError]
+//	signers     the nodes registered in the ledger, for `audit messages`
 //	lock        locked while an audit uses the directory
 //
-// When a replica is opened, it is compared with its seal. Before a new leaf is applied, it is
+// A kept replica is compared with its seal when it is opened. Before new leaves are applied, it is
 // compared with the ledger.
 const (
 	keptState         = "state"
@@ -35,8 +36,8 @@ const (
 	keptContradiction = "contradicts"
 )
 
-// KeptError means that the files of an earlier audit cannot be used. This is no evidence against a
-// node. An audit from the founding shows whether a node is at fault.
+// KeptError means that the files of an earlier audit are unusable. It is not evidence against a
+// node. Run a full audit to find out whether a node is at fault.
 type KeptError struct {
 	Dir    string
 	Reason string
@@ -44,10 +45,11 @@ type KeptError struct {
 
 func (e *KeptError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
 
-// hasNoLeaves reports whether the replica has only the right edge of the ledger's tree, and no leaves.
-func (r *Replica) hasNoLeaves() bool { return r.options.Keep != "" && !r.options.Ledger }
+// isStateOnly reports whether the replica omits the leaves and stores only the state and the tree's
+// right edge.
+func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options.Ledger }
 
-// openKept opens the replica of an earlier audit, or makes a new one.
+// openKept opens the replica of an earlier audit, or creates one.
 func openKept(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
 		return nil, errors.New("a replica with bodies cannot be kept, because the bodies may have to be destroyed")
@@ -77,7 +79,7 @@ func (r *Replica) openState() (err error) {
 			return err
 		}
 	}
-	r.store, err = store.Open(state, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.hasNoLeaves()})
+	r.store, err = store.Open(state, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.isStateOnly()})
 	if errors.Is(err, store.ErrDamaged) {
 		return &KeptError{r.dir, "is damaged"}
 	}
@@ -97,8 +99,8 @@ func removeIfExists(path string) error {
 	return nil
 }
 
-// verifySeal compares the state with its seal. After a crash, the seal is missing or old. In this
-// case, verifySeal reads every record and compares the records with the digest.
+// verifySeal compares the state with its seal. If the seal is missing or stale, as after a crash,
+// verifySeal recomputes the state's digest from all records instead.
 func (r *Replica) verifySeal() error {
 	if r.Head().Size == 0 {
 		return nil
@@ -118,8 +120,8 @@ func (r *Replica) verifySeal() error {
 	return err
 }
 
-// closeKept closes the state and seals it. After a crash between these two steps, the next audit finds an old seal
-// and reads every record.
+// closeKept closes the state and writes its seal. A crash in between leaves a stale seal, which
+// only makes the next audit slower.
 func (r *Replica) closeKept() error {
 	seal, err := r.store.Seal()
 	if err = errors.Join(err, r.store.Close()); err == nil {
@@ -128,8 +130,8 @@ func (r *Replica) closeKept() error {
 	return errors.Join(err, r.lock.Close())
 }
 
-// saveCheckpoint stores the checkpoint before its leaves are applied, so that there is always a signed note
-// that covers all applied leaves.
+// saveCheckpoint must be called before leaves are applied, so that the saved checkpoint always
+// covers all applied leaves.
 func (r *Replica) saveCheckpoint(signed *Signed) error {
 	if r.options.Keep == "" {
 		return nil
@@ -137,8 +139,8 @@ func (r *Replica) saveCheckpoint(signed *Signed) error {
 	return durable.ReplaceFile(filepath.Join(r.dir, keptCheckpoint), signed.Note)
 }
 
-// resume compares the replica with the new checkpoint. The ledger must begin with the leaves that
-// were verified before, and the last of these leaves must have the digest of the replica's state.
+// resume verifies that the replica matches a new checkpoint. The ledger must begin with the leaves
+// already applied, and the last of them must contain the digest of the replica's state.
 func (r *Replica) resume(ctx context.Context, signed *Signed, size uint64) error {
 	head := r.Head()
 	if head.Size == 0 {

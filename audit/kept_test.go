@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// verifyOnce runs `audit verify` once, and returns its report or error.
+// verifyOnce runs one audit, like `audit verify`.
 func (l *testLedger) verifyOnce(o Options) (*Report, error) {
 	l.t.Helper()
 	o.Network = l.id
@@ -25,13 +25,13 @@ func (l *testLedger) verifyOnce(o Options) (*Report, error) {
 	return report, err
 }
 
-func TestAuditContinuesFromLastOne(t *testing.T) {
+func TestAuditResumesFromSavedState(t *testing.T) {
 	l, keepDir := newTestLedger(t), t.TempDir()
 	l.reportMany(700, 1)
 	first, err := l.verifyOnce(Options{Keep: keepDir})
 	l.must(err)
 	if first.Entries != 703 || first.Before != 0 {
-		t.Errorf("the first audit has read %d leaves after %d", first.Entries, first.Before)
+		t.Errorf("first audit: got %d new and %d old leaves, want 703 and 0", first.Entries, first.Before)
 	}
 	for _, newLeaves := range []int{0, 1, 300} {
 		l.reportMany(newLeaves, 1)
@@ -39,15 +39,15 @@ func TestAuditContinuesFromLastOne(t *testing.T) {
 		next, err := l.verifyOnce(Options{Keep: keepDir})
 		l.must(err)
 		if int(next.Entries) != newLeaves {
-			t.Errorf("there are %d new leaves, and the audit has read %d", newLeaves, next.Entries)
+			t.Errorf("want %d new leaves, but the audit read %d", newLeaves, next.Entries)
 		}
 		if bundles := l.requestCounts["entries"]; bundles > 3 {
-			t.Errorf("for %d new leaves, the audit has requested %d bundles", newLeaves, bundles)
+			t.Errorf("for %d new leaves, the audit requested %d bundles, want at most 3", newLeaves, bundles)
 		}
 		fullReport, err := l.verifyOnce(Options{Dir: t.TempDir()})
 		l.must(err)
 		if next.Root != fullReport.Root || next.Size != fullReport.Size || !next.Time.Equal(fullReport.Time) || next.SignedBy != fullReport.SignedBy {
-			t.Errorf("the report is %+v; a new audit from the founding reports %+v", next, fullReport)
+			t.Errorf("got report %+v, want that of a full audit: %+v", next, fullReport)
 		}
 	}
 }
@@ -63,16 +63,16 @@ func TestInterruptedAuditContinues(t *testing.T) {
 		}
 	}})
 	if !errors.Is(err, context.Canceled) {
-		t.Fatalf("the audit was interrupted, and returns %v", err)
+		t.Fatalf("interrupted audit: got %v, want context.Canceled", err)
 	}
 	next, err := l.verifyOnce(Options{Keep: keepDir})
 	l.must(err)
 	if next.Before != 512 || next.Size != 903 {
-		t.Errorf("the next audit continues after %d leaves, up to %d", next.Before, next.Size)
+		t.Errorf("the next audit covered leaves %d to %d, want 512 to 903", next.Before, next.Size)
 	}
 }
 
-func TestAuditFindsHistoryChangedSinceLastOne(t *testing.T) {
+func TestAuditDetectsRewrittenHistory(t *testing.T) {
 	l, keepDir := newTestLedger(t), t.TempDir()
 	l.reportMany(300, 1)
 	_, err := l.verifyOnce(Options{Keep: keepDir})
@@ -133,7 +133,7 @@ func TestAuditNoticesChangesInItsDirectory(t *testing.T) {
 			}
 			report, err := l.verifyOnce(Options{Keep: keepDir, Anew: true})
 			if err != nil || report.Entries != 113 {
-				t.Errorf("a run from the founding returns %+v, %v", report, err)
+				t.Errorf("a full audit returned %+v, %v", report, err)
 			}
 		})
 	}
@@ -156,8 +156,8 @@ func removeFile(t *testing.T, path string) {
 	}
 }
 
-// addForgedKey adds a signing key of the member to a kept replica. An attacker could add such a key to make forged
-// commands valid.
+// addForgedKey adds a signing key for the member to a saved replica, as an attacker would to make
+// forged commands pass.
 func addForgedKey(t *testing.T, keepDir string, key risk.PublicKey) {
 	t.Helper()
 	db, err := badger.OpenManaged(badger.DefaultOptions(filepath.Join(keepDir, keptState, "state-1")).WithLogger(nil))
@@ -173,10 +173,10 @@ func addForgedKey(t *testing.T, keepDir string, key risk.PublicKey) {
 	}
 }
 
-func TestFewBundlesOfLargeLeavesAreFetchedAhead(t *testing.T) {
-	for _, c := range []struct{ bytes, together int64 }{{100 << 10, ahead}, {1 << 20, ahead}, {ledger.TileWidth * ledger.MaxEntry, 2}} {
-		if n := ahead / bundleWeight(c.bytes); n != c.together {
-			t.Errorf("%d bundles of %d bytes are fetched at a time, not %d", n, c.bytes, c.together)
+func TestPrefetchIsLimitedForLargeBundles(t *testing.T) {
+	for _, c := range []struct{ bytes, wantBundles int64 }{{100 << 10, ahead}, {1 << 20, ahead}, {ledger.TileWidth * ledger.MaxEntry, 2}} {
+		if n := ahead / bundleWeight(c.bytes); n != c.wantBundles {
+			t.Errorf("%d bundles of %d bytes are fetched at a time, want %d", n, c.bytes, c.wantBundles)
 		}
 	}
 }

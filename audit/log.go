@@ -34,7 +34,7 @@ type Log struct {
 	profiled bool // the key comes from a profile's log_key
 
 	noBodies atomic.Bool // the node does not show bodies to this caller
-	words    *complaintWords
+	words    *complaintDecrypter
 
 	mu    sync.Mutex
 	tiles map[ledger.Tile][]byte // hash tiles that were fetched

@@ -15,22 +15,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An auditor can compute the answer to an earlier check again. This is impossible if the answer
-// depends on a listing that has lost its words (its token and its note), no matter how the words
-// were lost. Answers about other payments can still be computed.
+// An auditor can repeat a past payment check. If the check depends on a listing whose body (its
+// token and note) has been lost in any way, the answer must be reported as unknown. Checks of other
+// payments must still work.
 func TestAnswerIsNotKnownWithoutItsListing(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	const file = "merchant,phone,note\nacq/error,,a\nacq/erased,,a\nacq/revised,,a\nacq/current,,a\nacq/shop,13800138000,a\n"
-	listed := network.reportFile(file)
-	names := map[string]int{"error": 0, "erased": 1, "revised": 2, "current": 3, "shop": 4, "phone": 5}
-	id := func(name string) risk.ListingID { return risk.ListingID{Leaf: listed, Item: uint16(names[name])} }
+	reportLeaf := network.reportFile(file)
+	itemIndexes := map[string]int{"error": 0, "erased": 1, "revised": 2, "current": 3, "shop": 4, "phone": 5}
+	id := func(name string) risk.ListingID {
+		return risk.ListingID{Leaf: reportLeaf, Item: uint16(itemIndexes[name])}
+	}
 	pastSize := network.signedSize()
 
 	network.liftAll("member-1", risk.LiftError, id("error"), id("phone"))
 	network.liftAll("member-1", risk.LiftWithdrawn, id("erased"))
 	network.execute("hub", &risk.Erase{Listings: []risk.ListingID{id("erased")}}, nil, nil)
-	later := network.reportFile("merchant,note\nacq/revised,b\nacq/later,a\n")
-	network.liftAll("member-1", risk.LiftError, risk.ListingID{Leaf: later, Item: 1})
+	laterLeaf := network.reportFile("merchant,note\nacq/revised,b\nacq/later,a\n")
+	network.liftAll("member-1", risk.LiftError, risk.ListingID{Leaf: laterLeaf, Item: 1})
 
 	checks := []struct{ kind, value, want string }{
 		{"merchant", "acq/error", "error " + id("error").String()},
@@ -43,33 +45,34 @@ func TestAnswerIsNotKnownWithoutItsListing(t *testing.T) {
 		{"merchant", "acq/nobody", "allow"},
 		{"ip", "203.0.113.7", "allow"},
 	}
-	// Nodes keep the former words of a revised listing for a week. This node has lost them.
+	// Nodes keep the previous body of a revised listing for a week. Simulate a node that has dropped
+	// it.
 	pastState := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body == id("revised") }), pastSize)
-	for _, a := range checks {
-		if got := network.checkPast(pastState, a.kind, a.value); got != a.want {
-			t.Errorf("%s %s: %s, want %s", a.kind, a.value, got, a.want)
+	for _, check := range checks {
+		if got := network.checkPast(pastState, check.kind, check.value); got != check.want {
+			t.Errorf("%s %s: got %s, want %s", check.kind, check.value, got, check.want)
 		}
 	}
 	if got := network.checkPast(network.newPastState(network.log(), pastSize), "merchant", "acq/revised"); got != "step_up" {
 		t.Errorf("right after the revision: %s", got)
 	}
 
-	// This node has no words of listings at all. The ledger still has the marks of listings that
-	// were lifted as errors or erased. Any other listing may be about the payment, if it has an
-	// identifier of the same kind.
-	stateWithoutBodies := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf >= listed }), pastSize)
-	for _, a := range checks {
-		want := a.want
-		if a.kind == "merchant" && (want == "allow" || want == "step_up" || strings.HasPrefix(want, "revised")) {
+	// Simulate a node with no bodies at all. Listings that were lifted as errors or erased can still
+	// be identified by their marks in the ledger. Any other listing of the same kind might concern
+	// the payment.
+	stateWithoutBodies := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf >= reportLeaf }), pastSize)
+	for _, check := range checks {
+		want := check.want
+		if check.kind == "merchant" && (want == "allow" || want == "step_up" || strings.HasPrefix(want, "revised")) {
 			want = "2 others"
 		}
-		if got := network.checkPast(stateWithoutBodies, a.kind, a.value); got != want {
-			t.Errorf("without bodies, %s %s: %s, want %s", a.kind, a.value, got, want)
+		if got := network.checkPast(stateWithoutBodies, check.kind, check.value); got != want {
+			t.Errorf("without bodies, %s %s: got %s, want %s", check.kind, check.value, got, want)
 		}
 	}
 }
 
-// logWithoutBodies returns the ledger of a node that has lost the bodies for which isLost returns true.
+// logWithoutBodies returns a view of the ledger without the bodies for which isLost returns true.
 func (network *testNetwork) logWithoutBodies(isLost func(risk.ItemID) bool) *Log {
 	return network.through(func(path string, data []byte) []byte {
 		text, ok := strings.CutPrefix(path, "/bodies/")
@@ -89,9 +92,10 @@ func (network *testNetwork) logWithoutBodies(isLost func(risk.ItemID) bool) *Log
 	})
 }
 
-// A report that names one identifier of a case also applies to the other identifiers. If the words of this report are
-// lost, the other identifiers still have their own, older words. A check must not use these older words instead.
-func TestWordsOfCaseAreLostTogether(t *testing.T) {
+// A case is a group of identifiers that were reported together. A later report about one of them
+// revises them all. If that report's body is lost, a check must not fall back on the older bodies
+// of the other identifiers.
+func TestBodiesOfCaseAreLostTogether(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	shop := network.reportFile("merchant,phone,note\nacq/shop,13800138000,a\n")
 	second := network.reportFile("merchant,note\nacq/shop,b\n")
@@ -101,7 +105,7 @@ func TestWordsOfCaseAreLostTogether(t *testing.T) {
 	for item, subject := range [][2]string{{"merchant", "acq/shop"}, {"phone", "13800138000"}} {
 		want := "revised " + risk.ListingID{Leaf: shop, Item: uint16(item)}.String()
 		if got := network.checkPast(pastState, subject[0], subject[1]); got != want {
-			t.Errorf("%s: %s, want %s", subject[0], got, want)
+			t.Errorf("%s: got %s, want %s", subject[0], got, want)
 		}
 	}
 	if got := network.checkPast(pastState, "phone", "13900139000"); got != "allow" {
@@ -109,9 +113,9 @@ func TestWordsOfCaseAreLostTogether(t *testing.T) {
 	}
 }
 
-// An undo destroys the words of an import. Answers from the time when the import was in force are
-// then not known any more. Earlier answers are still known, even about listings that the import had
-// revised. If a listing was erased before the undo, the error must name the erasure as the reason.
+// An undo destroys the bodies of an import, so answers from the time when the import was in force
+// become unknown. Earlier answers stay known, even for listings that the import revised. If a
+// listing was erased before the undo, the error must give the erasure as the cause.
 func TestAnswersFromBeforeUndo(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	oldImport := network.reportFile("merchant,note\nacq/old,a\n")
@@ -142,19 +146,19 @@ func TestAnswersFromBeforeUndo(t *testing.T) {
 		{pastSize, "merchant", "acq/nobody", "allow"},
 	} {
 		if got := network.checkPast(network.newPastState(network.log(), c.size), c.kind, c.value); got != c.want {
-			t.Errorf("as of %d, %s: %s, want %s", c.size, c.value, got, c.want)
+			t.Errorf("as of %d, %s: got %s, want %s", c.size, c.value, got, c.want)
 		}
 	}
 	network.must(Tail(network.ctx, network.log(), 0, false, Filter{Kind: "undo"}, func(l *Line) error {
-		about, counts := fmt.Sprintf("%d-%d of %s", wrongImport, pastSize, reporter), fmt.Sprint(l.Counts())
-		if l.About != about || counts != "[{unchanged 1} {undone 2} {restored 1}]" {
+		wantAbout, counts := fmt.Sprintf("%d-%d of %s", wrongImport, pastSize, reporter), fmt.Sprint(l.Counts())
+		if l.About != wantAbout || counts != "[{unchanged 1} {undone 2} {restored 1}]" {
 			t.Errorf("the ledger describes the undo as %s: %s", l.About, counts)
 		}
 		return nil
 	}))
 }
 
-// reportFile reports the rows of a file for a member, and returns the leaf of the listings.
+// reportFile imports a CSV text as member-1, and returns the index of the resulting leaf.
 func (network *testNetwork) reportFile(file string) (leaf uint64) {
 	network.t.Helper()
 	c, err := network.net.Client("member-1", "")
@@ -210,7 +214,7 @@ func (network *testNetwork) liftAll(profile string, reason risk.LiftReason, ids 
 	network.execute(profile, &risk.Listings{}, items, bodies)
 }
 
-// newPastState returns the state as of a size, which is made from the ledger of one node.
+// newPastState rebuilds the state at a ledger size.
 func (network *testNetwork) newPastState(log *Log, size uint64) *Then {
 	network.t.Helper()
 	signed, err := log.Checkpoint(network.ctx)
@@ -225,7 +229,8 @@ func (network *testNetwork) newPastState(log *Log, size uint64) *Then {
 	return pastState
 }
 
-// checkPast returns the advice of that time, or a short reason why it is not known.
+// checkPast repeats a check in a past state. It returns the advice, or a short description of why
+// it is unknown.
 func (network *testNetwork) checkPast(pastState *Then, kind, value string) string {
 	network.t.Helper()
 	q := &client.Question{}

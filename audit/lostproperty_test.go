@@ -18,9 +18,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// randomLedger is a ledger of random commands. It keeps all bodies that were ever sent, even if the store has
-// destroyed them. The body of a listing has its words: the token, the note and other fields that the ledger itself
-// does not have.
+// randomLedger is a ledger of random commands. It remembers every body that was sent, even after
+// the store destroys it. A body is the erasable part of a listing, which includes its token and
+// note.
 type randomLedger struct {
 	*rapid.T
 	*ledgertest.Ledger
@@ -29,8 +29,8 @@ type randomLedger struct {
 	ids   []risk.ListingID
 }
 
-// A check as of an earlier time must find each listing with its words of that time, or report that the answer is not
-// known any more. Later commands may have changed, lifted or erased the listings.
+// A check of a past state must either find each listing with its body of that time, or report that
+// the answer is unknown. This must hold whatever later commands revised, lifted or erased.
 func TestLostListingsAreAlwaysReported(t *testing.T) {
 	base := t.TempDir()
 	rapid.Check(t, func(r *rapid.T) {
@@ -48,14 +48,14 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 			history.applyRandom()
 		}
 		size := rapid.Uint64Range(4, history.Store.Head().Size).Draw(r, "size")
-		fullStore, keptStore := history.replay(filepath.Join(dir, "full"), size, true), history.replay(filepath.Join(dir, "kept"), size, false)
+		fullStore, partialStore := history.replay(filepath.Join(dir, "full"), size, true), history.replay(filepath.Join(dir, "kept"), size, false)
 		defer fullStore.Close()
-		defer keptStore.Close()
-		clock, err := keptStore.Clock()
+		defer partialStore.Close()
+		clock, err := partialStore.Clock()
 		if err != nil {
 			r.Fatal(err)
 		}
-		lost, err := findLostInStore(t.Context(), keptStore, clock.Time)
+		lost, err := findLostInStore(t.Context(), partialStore, clock.Time)
 		for leaf := size; leaf < history.Store.Head().Size && err == nil; leaf++ {
 			err = lost.readLeaves(leaf, [][]byte{history.leaf(leaf)})
 		}
@@ -67,34 +67,34 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 		}
 		for _, kind := range []risk.Kind{risk.KindPhone, risk.KindMerchant} {
 			for n := range byte(2) {
-				history.compareReplays(kind, risk.Token{n + 1, uint8(kind)}, clock.Time, fullStore, keptStore, lost)
+				history.compareReplays(kind, risk.Token{n + 1, uint8(kind)}, clock.Time, fullStore, partialStore, lost)
 			}
 		}
 	})
 }
 
-// compareReplays looks up one identifier in two replays of the same leaves. The replay fullStore
-// has all words, and the replay keptStore has only the words that still exist.
-func (history *randomLedger) compareReplays(kind risk.Kind, token risk.Token, at int64, fullStore, keptStore *store.Store, lost *lostListings) {
-	listed, err := listingsInForce(fullStore, kind, token, at)
+// compareReplays looks up one identifier in two replays of the same leaves. fullStore has all
+// bodies, and partialStore has only the surviving bodies.
+func (history *randomLedger) compareReplays(kind risk.Kind, token risk.Token, at int64, fullStore, partialStore *store.Store, lost *lostListings) {
+	wantBodies, err := listingsInForce(fullStore, kind, token, at)
 	if err != nil {
 		history.Fatal(err)
 	}
-	found, keptErr := listingsInForce(keptStore, kind, token, at)
-	missing := keptErr != nil
-	for id, words := range listed {
-		missing = missing || !bytes.Equal(found[id], words)
+	gotBodies, partialErr := listingsInForce(partialStore, kind, token, at)
+	missing := partialErr != nil
+	for id, wantBody := range wantBodies {
+		missing = missing || !bytes.Equal(gotBodies[id], wantBody)
 	}
 	unknownAnswer, _ := errors.AsType[*UnknownAnswerError](lost.errorFor(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: kind.String(), Tokens: []*apiv1.AskedToken{{Token: token[:], Epoch: 1}}}}}))
 	if missing && unknownAnswer == nil {
-		history.Fatalf("%s %x: listed as %v, found %v, and the lost listings do not explain the difference", kind, token[:2], listed, found)
+		history.Fatalf("%s %x: want %v, got %v, and the lost listings do not explain the difference", kind, token[:2], wantBodies, gotBodies)
 	}
 	if unknownAnswer == nil {
 		return
 	}
 	for _, l := range unknownAnswer.Listings {
-		if words, isListed := listed[l.Listing]; !isListed || keptErr == nil && bytes.Equal(found[l.Listing], words) {
-			history.Fatalf("%s %x: %s is said to be lost; listed are %v, found %v", kind, token[:2], l.Listing, listed, found)
+		if wantBody, isListed := wantBodies[l.Listing]; !isListed || partialErr == nil && bytes.Equal(gotBodies[l.Listing], wantBody) {
+			history.Fatalf("%s %x: %s is wrongly reported as lost; full store %v, partial store %v", kind, token[:2], l.Listing, wantBodies, gotBodies)
 		}
 	}
 }
@@ -128,13 +128,13 @@ func (history *randomLedger) leaf(index uint64) []byte {
 	return leaf
 }
 
-// replay applies the first leaves again, either with all bodies or only with the bodies that are
-// still kept.
-func (history *randomLedger) replay(dir string, size uint64, all bool) *store.Store {
+// replay applies the first size leaves to a new store, with all bodies or with only the surviving
+// bodies.
+func (history *randomLedger) replay(dir string, size uint64, withAllBodies bool) *store.Store {
 	st := history.open(dir)
 	for index := range size {
 		bodies, err := history.Store.Bodies(index)
-		if all && history.sent[index] != nil {
+		if withAllBodies && history.sent[index] != nil {
 			bodies = history.sent[index]
 		}
 		if err == nil {
@@ -154,7 +154,7 @@ func (history *randomLedger) applyRandom() {
 	if len(history.ids) > 0 {
 		id = rapid.SampledFrom(history.ids).Draw(history.T, "listing")
 	}
-	switch rapid.IntRange(0, 9).Draw(history.T, "does") {
+	switch rapid.IntRange(0, 9).Draw(history.T, "action") {
 	case 0:
 		history.At = history.At.Add(rapid.SampledFrom([]time.Duration{time.Minute, 24 * time.Hour, 8 * 24 * time.Hour, 200 * 24 * time.Hour}).Draw(history.T, "later"))
 	case 1, 2:
@@ -173,10 +173,10 @@ func (history *randomLedger) applyRandom() {
 }
 
 // report lists a phone, a merchant, or both as one case.
-func (history *randomLedger) report(by ledgertest.Author) {
+func (history *randomLedger) report(author ledgertest.Author) {
 	kinds := rapid.SampledFrom([][]risk.Kind{{risk.KindPhone}, {risk.KindMerchant}, {risk.KindMerchant, risk.KindPhone}, {risk.KindPhone, risk.KindMerchant}}).Draw(history.T, "kinds")
 	note := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(history.T, "note")
-	dated := rapid.SampledFrom([]int64{0, history.At.UnixMilli()}).Draw(history.T, "source date")
+	sourceDate := rapid.SampledFrom([]int64{0, history.At.UnixMilli()}).Draw(history.T, "source date")
 	origin := rapid.SampledFrom([]risk.Origin{{Kind: risk.OriginOwn}, risk.OriginNamed(risk.OriginOwn, "a file"), risk.OriginNamed(risk.OriginAuthority, "a court")}).Draw(history.T, "origin")
 	var items []risk.Item
 	var bodies []risk.Body
@@ -189,22 +189,22 @@ func (history *randomLedger) report(by ledgertest.Author) {
 		}
 		body := risk.NewBody(data)
 		item := risk.Item{Op: risk.ItemPublish, Kind: kind, Code: 12, Level: 2, List: risk.ListBlack, Expiry: history.At.Add(30 * 24 * time.Hour).UnixMilli(),
-			SourceDate: dated, Origin: origin, Commitment: body.Commit()}
+			SourceDate: sourceDate, Origin: origin, Commitment: body.Commit()}
 		if i > 0 {
 			item = risk.Item{Op: risk.ItemAlso, Kind: kind, Commitment: body.Commit()}
 		}
 		items, bodies = append(items, item), append(bodies, body)
 	}
-	history.execute(by, &risk.Listings{}, items, bodies)
+	history.execute(author, &risk.Listings{}, items, bodies)
 }
 
-func (history *randomLedger) execute(by ledgertest.Author, p risk.Params, items []risk.Item, bodies []risk.Body) {
+func (history *randomLedger) execute(author ledgertest.Author, p risk.Params, items []risk.Item, bodies []risk.Body) {
 	now := history.At.UnixMilli()
-	c := &risk.Command{Network: history.Network, Author: by.ID, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
-	for i := range by.Keys {
-		c.Signers = append(c.Signers, risk.Signer{Reporter: by.ID, Key: by.Public(i).ID(), Algorithm: risk.Ed25519})
+	c := &risk.Command{Network: history.Network, Author: author.ID, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
+	for i := range author.Keys {
+		c.Signers = append(c.Signers, risk.Signer{Reporter: author.ID, Key: author.Public(i).ID(), Algorithm: risk.Ed25519})
 	}
-	signed, err := risk.Sign(c, bodies, by.Keys...)
+	signed, err := risk.Sign(c, bodies, author.Keys...)
 	if err != nil {
 		history.Fatal(err)
 	}

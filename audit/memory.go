@@ -17,24 +17,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A monitor is an audit that runs all the time. keptMonitor is its directory within the directory
-// of an audit. keptMemory is a file in it, which has the monitor's memory and a checksum.
+// A monitor is a continuous audit. keptMonitor is its subdirectory in the audit directory.
+// keptMemory is the file there that holds its saved state and a checksum.
 const keptMonitor, keptMemory = "monitor", "memory"
 
-// saveInterval is the number of leaves that a monitor reads before it saves its memory. After a
-// crash, it must read at most this number of leaves again, from its own disk.
+// saveInterval is the number of ledger entries (leaves) between two saves. After a crash, the
+// monitor rereads at most this many leaves from its own disk.
 const saveInterval = 1 << 17
 
-// memory has what the monitor has found in the leaves, apart from its replica.
-type memory struct {
-	Size          uint64          `json:"size"` // number of leaves from which the memory was made
+// savedState is the data that the monitor has collected from the leaves, apart from its replica of
+// the store.
+type savedState struct {
+	Size          uint64          `json:"size"` // number of leaves covered
 	Reporter      string          `json:"reporter,omitempty"`
 	Keys          []SignedHeader  `json:"keys"`
 	Records       []savedNode     `json:"records"`
 	Replaced      bool            `json:"replaced,omitempty"`
-	OwnCommands   []byte          `json:"mine,omitempty"`      // for each leaf of Reporter: the command's hash and the index
-	Sightings     []savedSighting `json:"seen,omitempty"`      // when each institution has cosigned last
-	SightingsSize uint64          `json:"seen_size,omitempty"` // of the checkpoint that they cosigned
+	OwnCommands   []byte          `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
+	Sightings     []savedSighting `json:"seen,omitempty"`      // each institution's latest cosignature
+	SightingsSize uint64          `json:"seen_size,omitempty"` // size of the cosigned checkpoint
 	SightingsNote []byte          `json:"seen_note,omitempty"`
 }
 
@@ -48,16 +49,16 @@ type savedSighting struct {
 	At          time.Time `json:"at"`
 }
 
-// ownCommandBytes is the length of one entry of OwnCommands: the hash of a command, and the index of its leaf in
-// 8 bytes.
+// ownCommandBytes is the length of one entry of OwnCommands: a command hash and an 8-byte leaf
+// index.
 const ownCommandBytes = len(risk.Hash{}) + 8
 
-// saveMemory saves the monitor's memory, if the monitor has a directory to keep.
-func (m *Monitor) saveMemory() error {
+// saveState does nothing unless the monitor has a persistent directory.
+func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil
 	}
-	saved := memory{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.replaced, SightingsSize: m.stamps.size, SightingsNote: m.stamps.note}
+	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.replaced, SightingsSize: m.stamps.size, SightingsNote: m.stamps.note}
 	for _, r := range m.chain.records {
 		saved.Records = append(saved.Records, savedNode{r.signed, r.later})
 	}
@@ -79,9 +80,9 @@ func (m *Monitor) saveMemory() error {
 	return err
 }
 
-// restoreMemory loads the memory of an earlier monitor. Then it reads the leaves that are newer
-// than the memory from the monitor's own disk. If the memory cannot be used, it reads all leaves.
-func (m *Monitor) restoreMemory() error {
+// restoreState loads the saved state, and then catches up by rereading newer leaves from the
+// monitor's own disk. If the saved state is unusable, it rereads all leaves.
+func (m *Monitor) restoreState() error {
 	note, err := os.ReadFile(filepath.Join(m.replica.dir, keptCheckpoint))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -90,7 +91,7 @@ func (m *Monitor) restoreMemory() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if !m.loadMemory(data) {
+	if !m.decodeState(data) {
 		m.savedSize, m.chain, m.stamps, m.ownCommands = 0, chain{}, stamps{}, map[risk.Hash]uint64{}
 	}
 	for index := m.savedSize; index < m.Size(); index++ {
@@ -101,16 +102,16 @@ func (m *Monitor) restoreMemory() error {
 		m.visit(index, leaf)
 	}
 	if m.Size() > 0 {
-		m.last = m.signedBefore(note)
+		m.last = m.openSavedCheckpoint(note)
 	}
 	return nil
 }
 
-// loadMemory decodes the memory. It returns false if the memory cannot be used.
-func (m *Monitor) loadMemory(data []byte) bool {
+// decodeState applies the saved state to m. It returns false if the data is unusable.
+func (m *Monitor) decodeState(data []byte) bool {
 	savedSum, data, _ := bytes.Cut(data, []byte("\n"))
 	sum := sha256.Sum256(data)
-	var saved memory
+	var saved savedState
 	if string(savedSum) != hex.EncodeToString(sum[:]) || json.Unmarshal(data, &saved) != nil ||
 		saved.Size > m.Size() || saved.Reporter != m.Reporter.String() || len(saved.Keys) == 0 || len(saved.OwnCommands)%ownCommandBytes != 0 {
 		return false
@@ -142,9 +143,9 @@ func (m *Monitor) loadMemory(data []byte) bool {
 	return true
 }
 
-// signedBefore decodes the checkpoint that was kept. It accepts the signature of any node, because
-// the profile may name another node now.
-func (m *Monitor) signedBefore(note []byte) *Signed {
+// openSavedCheckpoint verifies and decodes the saved checkpoint. It accepts the signature of any
+// node, because the monitor may have been following a different node before.
+func (m *Monitor) openSavedCheckpoint(note []byte) *Signed {
 	for _, n := range m.chain.nodes() {
 		key, err := ledger.NewVerifier(m.Log.origin, n.LogKey.Bytes[:])
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// pollOnce starts a monitor that keeps its replica, polls once, and closes it.
+// pollOnce starts a monitor with a persistent directory, polls once, and closes it.
 func (l *testLedger) pollOnce(log *Log, keepDir string) (m *Monitor, alarms []Alarm) {
 	l.t.Helper()
 	m = &Monitor{Log: log, Network: l.id, Keep: keepDir, Nodes: silentNodes{}, Reporter: memberID}
@@ -32,15 +32,15 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 	l.reportMany(700, 1)
 	first, alarms := l.pollOnce(log, keepDir)
 	if len(alarms) > 0 || len(first.ownCommands) != 700 {
-		t.Fatalf("%d leaves of the member, %v", len(first.ownCommands), alarms)
+		t.Fatalf("got %d commands of the member and alarms %v, want 700 and none", len(first.ownCommands), alarms)
 	}
 	for _, c := range []struct {
 		name   string
 		change func()
 	}{
-		{"the memory is complete", func() {}},
-		{"the memory is missing", func() { removeFile(t, filepath.Join(keepDir, keptMonitor, keptMemory)) }},
-		{"the memory is damaged", func() {
+		{"the saved state is intact", func() {}},
+		{"the saved state is missing", func() { removeFile(t, filepath.Join(keepDir, keptMonitor, keptMemory)) }},
+		{"the saved state is damaged", func() {
 			l.must(os.WriteFile(filepath.Join(keepDir, keptMonitor, keptMemory), []byte("00\n{}"), 0o600))
 		}},
 	} {
@@ -51,7 +51,7 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 			clear(l.requestCounts)
 			next, alarms := l.pollOnce(l.log(), keepDir)
 			if len(alarms) > 0 || l.requestCounts["entries"] > 1 {
-				t.Errorf("for 10 new leaves, the monitor has requested %d bundles: %v", l.requestCounts["entries"], alarms)
+				t.Errorf("for 10 new leaves, the monitor requested %d bundles: %v", l.requestCounts["entries"], alarms)
 			}
 			if next.Size() != before+10 || len(next.ownCommands) != len(first.ownCommands)+10 || len(next.chain.records) != 1 || len(next.chain.keys) != 1 {
 				t.Errorf("the monitor knows %d leaves, %d commands of the member, %d nodes and %d changes of keys", next.Size(), len(next.ownCommands), len(next.chain.records), len(next.chain.keys))
@@ -78,7 +78,7 @@ func TestRestartedMonitorFindsChangedHistory(t *testing.T) {
 			other.reportMany(c.leaves, 1)
 			_, alarms := other.pollOnce(other.log(), keepDir)
 			if len(alarms) != 1 {
-				t.Fatalf("alarms are %v", alarms)
+				t.Fatalf("got alarms %v, want one with evidence", alarms)
 			}
 			finding, err := VerifyEvidence(alarms[0].Evidence, l.id, nil)
 			if err != nil || finding.Kind != c.kind || !slices.Equal(finding.Accused, []string{"n1"}) {
@@ -88,8 +88,8 @@ func TestRestartedMonitorFindsChangedHistory(t *testing.T) {
 	}
 }
 
-// A running monitor has parts of the ledger's tree in memory. It must not use these parts if the
-// node changes its history.
+// A running monitor caches parts of the Merkle tree. The cache must not hide a change of the node's
+// history.
 func TestRunningMonitorFindsChangedHistory(t *testing.T) {
 	l := newTestLedger(t)
 	l.reportMany(700, 1)
@@ -102,7 +102,7 @@ func TestRunningMonitorFindsChangedHistory(t *testing.T) {
 	l.store, other.store = other.store, l.store
 	alarms, _ := m.Poll(t.Context())
 	if len(alarms) != 1 || len(alarms[0].Evidence) == 0 {
-		t.Errorf("alarms are %v", alarms)
+		t.Errorf("got alarms %v, want one with evidence", alarms)
 	}
 	l.must(m.Close())
 }
@@ -121,16 +121,16 @@ func TestAuditGivesEvidenceOfChangedHistory(t *testing.T) {
 			other.subject = 1 << 20
 			other.reportMany(c.leaves, 1)
 			s := &Session{Log: other.log(), Network: l.id}
-			account, err := s.Verify(t.Context(), Verification{Options: Options{Keep: keepDir}, Evidence: true})
-			if err == nil || !strings.Contains(err.Error(), "its history was changed") || len(account.Alarms) != 1 {
-				t.Fatalf("%v, %+v", err, account)
+			result, err := s.Verify(t.Context(), Verification{Options: Options{Keep: keepDir}, Evidence: true})
+			if err == nil || !strings.Contains(err.Error(), "its history was changed") || len(result.Alarms) != 1 {
+				t.Fatalf("%v, %+v", err, result)
 			}
 			if _, err := s.Verify(t.Context(), Verification{Options: Options{Keep: keepDir, Anew: true}, Evidence: true}); err == nil || !strings.Contains(err.Error(), "its history was changed") {
-				t.Errorf("an audit from the founding returns %v", err)
+				t.Errorf("full audit: got %v, want an error about the changed history", err)
 			}
-			finding, err := VerifyEvidence(account.Alarms[0].Evidence, l.id, nil)
+			finding, err := VerifyEvidence(result.Alarms[0].Evidence, l.id, nil)
 			if err != nil || finding.Kind != c.kind {
-				t.Errorf("%+v, %v: %s", finding, err, account.Alarms[0].Text)
+				t.Errorf("%+v, %v: %s", finding, err, result.Alarms[0].Text)
 			}
 		})
 	}
@@ -161,7 +161,7 @@ func TestLedgerIsReadBackwards(t *testing.T) {
 	lines, _, err = log.Back(t.Context(), signed, Span{0, signed.Size}, Filter{Listing: risk.ListingID{Leaf: 1200}}, 50, 10_000)
 	l.must(err)
 	if len(lines) != 1 || lines[0].Leaf != 1200 {
-		t.Errorf("a listing has %d lines", len(lines))
+		t.Errorf("got %d lines for one listing, want 1", len(lines))
 	}
 }
 
@@ -183,7 +183,7 @@ func TestSizeAtTimeIsFoundBySearch(t *testing.T) {
 			}
 		}
 		if l.requestCounts["entries"] > 40 {
-			t.Errorf("the search has sent %d requests", l.requestCounts["entries"])
+			t.Errorf("the search sent %d requests, want at most 40", l.requestCounts["entries"])
 		}
 	}
 }

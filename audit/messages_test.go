@@ -18,12 +18,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// testMessages is a ledger with one node of a wallet and two nodes of an acquirer, and with the
-// messages that each node keeps.
+// testMessages is a test network with one wallet node and two acquirer nodes, and the messages
+// stored on each node.
 type testMessages struct {
 	*testLedger
 	keepDir     string
-	requestTime int64                           // the time of the request
+	requestTime int64                           // when the hold was requested, in Unix milliseconds
 	messages    map[string][]*apiv1.KeptMessage // messages by the address of their node
 	onAsk       func(address string)            // called before a node answers
 	nodeErrors  map[string]error                // errors of the nodes that do not answer
@@ -66,9 +66,9 @@ func (l *testMessages) signer(node string) ledger.Signer {
 	return s
 }
 
-// signMessage returns a message that the node by has signed. If a receiver is given, this node has signed the receipt
-// a second later.
-func (l *testMessages) signMessage(by, receiver string, m *apiv1.PartnerMessage) *apiv1.KeptMessage {
+// signMessage returns m signed by the node sender. If receiver is not empty, that node signs a
+// receipt one second later.
+func (l *testMessages) signMessage(sender, receiver string, m *apiv1.PartnerMessage) *apiv1.KeptMessage {
 	l.t.Helper()
 	if m.About == "" {
 		m.About = testHoldID
@@ -76,34 +76,34 @@ func (l *testMessages) signMessage(by, receiver string, m *apiv1.PartnerMessage)
 	data, err := m.MarshalVT()
 	l.must(err)
 	hash := sha256.Sum256(data)
-	k := &apiv1.KeptMessage{Signed: &apiv1.SignedMessage{Message: data, Node: nodeID(by).String()}}
-	k.Signed.Signature, err = ledger.SignMessage(hash, l.signer(by))
+	stored := &apiv1.KeptMessage{Signed: &apiv1.SignedMessage{Message: data, Node: nodeID(sender).String()}}
+	stored.Signed.Signature, err = ledger.SignMessage(hash, l.signer(sender))
 	l.must(err)
 	if receiver != "" {
-		k.Receipt = &apiv1.MessageReceipt{Hash: hash[:], Node: nodeID(receiver).String(), AtMs: m.AtMs + 1000}
-		k.Receipt.Signature, err = ledger.SignReceipt(hash, k.Receipt.AtMs, l.signer(receiver))
+		stored.Receipt = &apiv1.MessageReceipt{Hash: hash[:], Node: nodeID(receiver).String(), AtMs: m.AtMs + 1000}
+		stored.Receipt.Signature, err = ledger.SignReceipt(hash, stored.Receipt.AtMs, l.signer(receiver))
 		l.must(err)
 	}
-	return k
+	return stored
 }
 
-// holdMessages returns the three messages about a hold (money of an order that is not paid out):
-// the request, the answer that the money is held, and the message that it was returned.
-func (l *testMessages) holdMessages() (ask, heldMessage, returnedMessage *apiv1.KeptMessage) {
+// holdMessages returns three messages about a hold, which keeps an order's money from being paid
+// out: the request, the confirmation, and the notice that the money was returned.
+func (l *testMessages) holdMessages() (requestMessage, heldMessage, returnedMessage *apiv1.KeptMessage) {
 	l.t.Helper()
-	ask = l.signMessage("w1", "a1", &apiv1.PartnerMessage{From: "wallet", To: "acquirer", What: partner.Ask, AtMs: l.requestTime, Orders: []string{"T-1"}, Amount: 50000, Currency: "CNY", Code: 12, Hours: 72})
+	requestMessage = l.signMessage("w1", "a1", &apiv1.PartnerMessage{From: "wallet", To: "acquirer", What: partner.Ask, AtMs: l.requestTime, Orders: []string{"T-1"}, Amount: 50000, Currency: "CNY", Code: 12, Hours: 72})
 	heldMessage = l.signMessage("a1", "w1", &apiv1.PartnerMessage{From: "acquirer", To: "wallet", What: partner.Held, AtMs: l.requestTime + 2000, Amount: 50000, OrderAmount: 50000, PaidBy: "wallet", UntilMs: l.requestTime + 3_600_000})
 	returnedMessage = l.signMessage("a1", "w1", &apiv1.PartnerMessage{From: "acquirer", To: "wallet", What: partner.Returned, AtMs: l.requestTime + 4000})
-	return ask, heldMessage, returnedMessage
+	return requestMessage, heldMessage, returnedMessage
 }
 
-func (l *testMessages) askNode(_ context.Context, address, about string, each func(*apiv1.KeptMessage)) error {
+func (l *testMessages) askNode(_ context.Context, address, about string, visit func(*apiv1.KeptMessage)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.onAsk(address)
-	for _, k := range l.messages[address] {
-		if about == "" || contentOf(k).About == about {
-			each(k)
+	for _, stored := range l.messages[address] {
+		if about == "" || decodeUnverified(stored).About == about {
+			visit(stored)
 		}
 	}
 	return l.nodeErrors[address]
@@ -125,7 +125,7 @@ func (l *testMessages) readBoth() []*Correspondence {
 	return s.Correspond(e)
 }
 
-// listFaults lists the messages that one institution lacks, and the messages with a wrong signature.
+// listFaults describes the missing messages and the messages with a bad signature.
 func listFaults(c *Correspondence) (list []string) {
 	for _, m := range c.Messages {
 		if m.MissingAt != "" {
@@ -139,36 +139,36 @@ func listFaults(c *Correspondence) (list []string) {
 }
 
 func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
-	all := newTestMessages(t)
-	ask, heldMessage, returnedMessage := all.holdMessages()
-	undelivered := all.signMessage("a1", "", contentOf(returnedMessage))
-	badlySigned := all.signMessage("a1", "w1", contentOf(returnedMessage))
+	fixture := newTestMessages(t)
+	requestMessage, heldMessage, returnedMessage := fixture.holdMessages()
+	undelivered := fixture.signMessage("a1", "", decodeUnverified(returnedMessage))
+	badlySigned := fixture.signMessage("a1", "w1", decodeUnverified(returnedMessage))
 	badlySigned.Signed.Signature = heldMessage.Signed.Signature
 	type copies = []*apiv1.KeptMessage
 	for name, c := range map[string]struct {
-		wallet, first, second copies
-		down                  []string
-		lateMessages          copies // messages that the wallet sends while the acquirer is read
-		want, state           string
+		wallet, acquirer1, acquirer2 copies
+		down                         []string
+		lateMessages                 copies // messages that the wallet sends while the acquirer is read
+		want, state                  string
 	}{
-		"both institutions have all messages":           {wallet: copies{ask, heldMessage, returnedMessage}, first: copies{ask, heldMessage, returnedMessage}, state: partner.Returned},
-		"the receiver lacks a message with a receipt":   {wallet: copies{ask, heldMessage}, first: copies{ask, heldMessage, returnedMessage}, state: partner.Returned, want: "returned is missing at wallet"},
-		"the sender lacks its own message":              {wallet: copies{ask, heldMessage, returnedMessage}, first: copies{ask, heldMessage}, state: partner.Returned, want: "returned is missing at acquirer"},
-		"the wallet lacks its request":                  {wallet: copies{heldMessage, returnedMessage}, first: copies{ask, heldMessage, returnedMessage}, state: partner.Returned, want: "ask is missing at wallet"},
-		"the acquirer lacks all messages":               {wallet: copies{ask, heldMessage}, state: partner.Held, want: "ask is missing at acquirer, held is missing at acquirer"},
-		"an answer is not delivered yet":                {wallet: copies{ask, heldMessage}, first: copies{ask, heldMessage, undelivered}, state: partner.Returned},
-		"only the second node has the answers":          {wallet: copies{ask, heldMessage, returnedMessage}, first: copies{ask}, second: copies{heldMessage, returnedMessage}, state: partner.Returned},
-		"only the second node has the last message":     {wallet: copies{ask, heldMessage}, first: copies{ask, heldMessage}, second: copies{ask, heldMessage, returnedMessage}, state: partner.Returned, want: "returned is missing at wallet"},
-		"only the first node has the last message":      {wallet: copies{ask, heldMessage}, first: copies{ask, heldMessage, returnedMessage}, second: copies{ask, heldMessage}, state: partner.Returned, want: "returned is missing at wallet"},
-		"one of two nodes is down":                      {wallet: copies{ask, heldMessage}, second: copies{ask, heldMessage, returnedMessage}, down: []string{"a1:2"}, state: partner.Returned, want: "returned is missing at wallet"},
-		"a message came while the acquirer was read":    {wallet: copies{ask}, first: copies{ask, heldMessage}, lateMessages: copies{heldMessage}, state: partner.Held},
-		"no node of the acquirer answers":               {wallet: copies{ask, heldMessage}, down: []string{"a1:2", "a2:2"}, state: partner.Held, want: "acquirer was not asked"},
-		"one copy has the signature of another message": {wallet: copies{ask, heldMessage, returnedMessage}, first: copies{ask, heldMessage, badlySigned}, state: partner.Returned, want: "returned is wrong"},
+		"both institutions have all messages":           {wallet: copies{requestMessage, heldMessage, returnedMessage}, acquirer1: copies{requestMessage, heldMessage, returnedMessage}, state: partner.Returned},
+		"the receiver lacks a message with a receipt":   {wallet: copies{requestMessage, heldMessage}, acquirer1: copies{requestMessage, heldMessage, returnedMessage}, state: partner.Returned, want: "returned is missing at wallet"},
+		"the sender lacks its own message":              {wallet: copies{requestMessage, heldMessage, returnedMessage}, acquirer1: copies{requestMessage, heldMessage}, state: partner.Returned, want: "returned is missing at acquirer"},
+		"the wallet lacks its request":                  {wallet: copies{heldMessage, returnedMessage}, acquirer1: copies{requestMessage, heldMessage, returnedMessage}, state: partner.Returned, want: "ask is missing at wallet"},
+		"the acquirer lacks all messages":               {wallet: copies{requestMessage, heldMessage}, state: partner.Held, want: "ask is missing at acquirer, held is missing at acquirer"},
+		"an answer is not delivered yet":                {wallet: copies{requestMessage, heldMessage}, acquirer1: copies{requestMessage, heldMessage, undelivered}, state: partner.Returned},
+		"only the second node has the answers":          {wallet: copies{requestMessage, heldMessage, returnedMessage}, acquirer1: copies{requestMessage}, acquirer2: copies{heldMessage, returnedMessage}, state: partner.Returned},
+		"only the second node has the last message":     {wallet: copies{requestMessage, heldMessage}, acquirer1: copies{requestMessage, heldMessage}, acquirer2: copies{requestMessage, heldMessage, returnedMessage}, state: partner.Returned, want: "returned is missing at wallet"},
+		"only the first node has the last message":      {wallet: copies{requestMessage, heldMessage}, acquirer1: copies{requestMessage, heldMessage, returnedMessage}, acquirer2: copies{requestMessage, heldMessage}, state: partner.Returned, want: "returned is missing at wallet"},
+		"one of two nodes is down":                      {wallet: copies{requestMessage, heldMessage}, acquirer2: copies{requestMessage, heldMessage, returnedMessage}, down: []string{"a1:2"}, state: partner.Returned, want: "returned is missing at wallet"},
+		"a message came while the acquirer was read":    {wallet: copies{requestMessage}, acquirer1: copies{requestMessage, heldMessage}, lateMessages: copies{heldMessage}, state: partner.Held},
+		"no node of the acquirer answers":               {wallet: copies{requestMessage, heldMessage}, down: []string{"a1:2", "a2:2"}, state: partner.Held, want: "acquirer was not asked"},
+		"one copy has the signature of another message": {wallet: copies{requestMessage, heldMessage, returnedMessage}, acquirer1: copies{requestMessage, heldMessage, badlySigned}, state: partner.Returned, want: "returned is wrong"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := *all
+			l := *fixture
 			l.t, l.nodeErrors = t, map[string]error{}
-			l.messages = map[string][]*apiv1.KeptMessage{"w1:2": c.wallet, "a1:2": c.first, "a2:2": c.second}
+			l.messages = map[string][]*apiv1.KeptMessage{"w1:2": c.wallet, "a1:2": c.acquirer1, "a2:2": c.acquirer2}
 			for _, node := range c.down {
 				l.nodeErrors[node] = errors.New("does not answer")
 			}
@@ -177,16 +177,16 @@ func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
 					l.messages["w1:2"] = append(l.messages["w1:2"], c.lateMessages...)
 				}
 			}
-			found := l.readBoth()
-			if len(found) != 1 || found[0].Hold == nil || found[0].Hold.State != c.state {
-				t.Fatalf("%d holds are found, the first is %+v; want one hold in the state %s", len(found), found, c.state)
+			threads := l.readBoth()
+			if len(threads) != 1 || threads[0].Hold == nil || threads[0].Hold.State != c.state {
+				t.Fatalf("%d holds are found, the first is %+v; want one hold in the state %s", len(threads), threads, c.state)
 			}
-			got := listFaults(found[0])
-			for _, institution := range found[0].NotAsked {
+			got := listFaults(threads[0])
+			for _, institution := range threads[0].NotAsked {
 				got = append(got, institution+" was not asked")
 			}
 			if text := strings.Join(got, ", "); text != c.want {
-				t.Errorf("the auditor finds %q, want %q", text, c.want)
+				t.Errorf("got faults %q, want %q", text, c.want)
 			}
 		})
 	}
@@ -195,10 +195,10 @@ func TestAuditorFindsMessagesThatOneSideLacks(t *testing.T) {
 func TestMessagesMayBeDeletedAfter180Days(t *testing.T) {
 	l := newTestMessages(t)
 	l.requestTime -= partner.Keep.Milliseconds()
-	ask, heldMessage, returnedMessage := l.holdMessages()
-	l.messages["w1:2"] = []*apiv1.KeptMessage{ask, heldMessage, returnedMessage}
+	requestMessage, heldMessage, returnedMessage := l.holdMessages()
+	l.messages["w1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	if got := listFaults(l.readBoth()[0]); len(got) != 0 {
-		t.Errorf("the auditor finds %q", got)
+		t.Errorf("got faults %q, want none", got)
 	}
 }
 
@@ -212,35 +212,35 @@ func TestHoldWithoutItsRequestIsFound(t *testing.T) {
 		t.Errorf("the hold is from %s to %s, whole %v", from, to, c.Whole())
 	}
 	if !c.MayBeAbout("T-1") {
-		t.Error("a search for its order does not find it")
+		t.Error("MayBeAbout returned false although the request is missing")
 	}
 }
 
 func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
 	for name, change := range map[string]func(file string) error{
-		"the saved nodes are complete":  func(string) error { return nil },
-		"the file is missing":           os.Remove,
-		"the file is damaged":           func(file string) error { return os.WriteFile(file, []byte("0\n{}"), 0o600) },
-		"the file is of another ledger": func(file string) error { return (&Signers{Size: 3, Root: []byte("another")}).save(filepath.Dir(file)) },
-		"the file is of another, longer ledger": func(file string) error {
+		"the saved nodes are complete":       func(string) error { return nil },
+		"the file is missing":                os.Remove,
+		"the file is damaged":                func(file string) error { return os.WriteFile(file, []byte("0\n{}"), 0o600) },
+		"the file belongs to another ledger": func(file string) error { return (&Signers{Size: 3, Root: []byte("another")}).save(filepath.Dir(file)) },
+		"the file belongs to another, longer ledger": func(file string) error {
 			return (&Signers{Size: 999, Root: []byte("another")}).save(filepath.Dir(file))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestMessages(t)
-			ask, heldMessage, _ := l.holdMessages()
+			requestMessage, heldMessage, _ := l.holdMessages()
 			l.now = l.requestTime + 3000
 			l.removeNode("a1")
 			l.signers()
 			l.must(change(filepath.Join(l.keepDir, keptSigners)))
 			lateMessage := l.signMessage("a1", "", &apiv1.PartnerMessage{From: "acquirer", To: "wallet", What: partner.Returned, AtMs: l.requestTime + 30_000})
-			l.messages["w1:2"], l.messages["a2:2"] = []*apiv1.KeptMessage{ask, heldMessage}, []*apiv1.KeptMessage{ask, heldMessage, lateMessage}
+			l.messages["w1:2"], l.messages["a2:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, lateMessage}
 			c := l.readBoth()[0]
 			if got := strings.Join(listFaults(c), ", "); got != "returned is wrong" || c.Hold.State != partner.Held {
-				t.Fatalf("the auditor finds %q, and the state of the hold is %s", got, c.Hold.State)
+				t.Fatalf("got faults %q and hold state %s", got, c.Hold.State)
 			}
-			if text, since := c.Messages[2].Err.Error(), apiv1.Moment(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer has signed this at") || !strings.Contains(text, "had left the network at "+since) {
-				t.Errorf("the error of a message from a node that had left is %s; want the time %s", text, since)
+			if text, leftAt := c.Messages[2].Err.Error(), apiv1.Moment(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer has signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
+				t.Errorf("the error of a message from a node that had left is %s; want the time %s", text, leftAt)
 			}
 			if s := KeptSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
 				t.Errorf("the saved file has %d leaves and %d nodes", s.Size, len(s.Nodes))
@@ -251,20 +251,20 @@ func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
 
 func TestMessagesOfFormerNodeBelongToItsInstitution(t *testing.T) {
 	l := newTestMessages(t)
-	ask, heldMessage, returnedMessage := l.holdMessages()
+	requestMessage, heldMessage, returnedMessage := l.holdMessages()
 	l.now = l.requestTime + 10_000
 	l.removeNode("w1")
-	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{ask, heldMessage}, []*apiv1.KeptMessage{ask, heldMessage, returnedMessage}
+	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	c := l.readBoth()[0]
 	if got := strings.Join(listFaults(c), ", "); got != "returned is missing at wallet" || len(c.NotAsked) > 0 {
-		t.Errorf("the auditor finds %q, and %v were not read", got, c.NotAsked)
+		t.Errorf("got faults %q and unread institutions %v", got, c.NotAsked)
 	}
 }
 
 func TestChangedMessagesFileIsRefused(t *testing.T) {
 	l := newTestMessages(t)
-	ask, heldMessage, returnedMessage := l.holdMessages()
-	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{ask, heldMessage}, []*apiv1.KeptMessage{ask, heldMessage, returnedMessage}
+	requestMessage, heldMessage, returnedMessage := l.holdMessages()
+	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
 	s := l.signers()
 	e, err := s.ReadBoth(t.Context(), "w1:2", testHoldID, l.askNode)
 	l.must(err)
@@ -290,17 +290,17 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 func TestUnreadableMessagesAreFaults(t *testing.T) {
 	l := newTestMessages(t)
 	l.messages["w1:2"] = []*apiv1.KeptMessage{{}, {Signed: &apiv1.SignedMessage{Message: []byte("\xff\xff")}}}
-	found := l.readBoth()
-	if len(found) != 1 || len(listFaults(found[0])) != 2 {
-		t.Errorf("the auditor finds %+v", found)
+	threads := l.readBoth()
+	if len(threads) != 1 || len(listFaults(threads[0])) != 2 {
+		t.Errorf("got %+v, want one thread with two faults", threads)
 	}
 }
 
 func TestMessageIsNotMissingWhileNodeIsDown(t *testing.T) {
 	l := newTestMessages(t)
-	ask, _, _ := l.holdMessages() // the receipt is from node a1
-	l.messages["w1:2"], l.nodeErrors["a1:2"] = []*apiv1.KeptMessage{ask}, errors.New("down")
+	requestMessage, _, _ := l.holdMessages() // the receipt is from node a1
+	l.messages["w1:2"], l.nodeErrors["a1:2"] = []*apiv1.KeptMessage{requestMessage}, errors.New("down")
 	if got := listFaults(l.readBoth()[0]); len(got) > 0 {
-		t.Errorf("a1 does not answer, and the auditor finds %q", got)
+		t.Errorf("got faults %q while a1 is down, want none", got)
 	}
 }

@@ -69,7 +69,7 @@ func (m *Monitor) Close() error {
 	if m.replica == nil {
 		return nil
 	}
-	return errors.Join(m.saveMemory(), m.replica.Close())
+	return errors.Join(m.saveState(), m.replica.Close())
 }
 
 // Size returns how many leaves the monitor has read.
@@ -134,7 +134,7 @@ func (m *Monitor) begin() (err error) {
 		return err
 	}
 	if m.replica = replica; m.Keep != "" {
-		if err = m.restoreMemory(); err != nil {
+		if err = m.restoreState(); err != nil {
 			m.replica = nil
 			return errors.Join(err, replica.Close())
 		}
@@ -198,7 +198,7 @@ func (m *Monitor) own(ctx context.Context) error {
 	}
 	m.stamps.cosigned(m.replica, signed)
 	if m.Size() >= m.savedSize+saveInterval {
-		return m.saveMemory()
+		return m.saveState()
 	}
 	return nil
 }

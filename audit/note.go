@@ -13,14 +13,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Some commands come with a text that explains them: a note that is not encrypted, or the sealed
-// words of a complaint.
+// Some commands carry an explanatory text: either a plain note, or the encrypted (sealed) text of a
+// complaint.
 
-// opsWithNote are the operations of items with such a text. Only the text of the last operation is
-// sealed; see risk.Cause.
+// opsWithNote are the operations whose items carry a text. Only the text of ItemWords is encrypted.
 var opsWithNote = []risk.ItemOp{risk.ItemLift, risk.ItemSuspend, risk.ItemResume, risk.ItemUnprotect, risk.ItemWords}
 
-// noteIndex returns the index of the first accepted item that has such a text, or -1 if no item has one.
+// noteIndex returns the index of the first accepted item that carries a text, or -1.
 func noteIndex(leaf *risk.Leaf, command *risk.Command) int {
 	for i := range min(len(leaf.Outcomes), len(command.Items)) {
 		if leaf.Outcomes[i].Status != risk.Refused && slices.Contains(opsWithNote, command.Items[i].Op) {
@@ -30,8 +29,8 @@ func noteIndex(leaf *risk.Leaf, command *risk.Command) int {
 	return -1
 }
 
-// addNote adds the text of a line's command to the line, if the node still has the text and the
-// caller may read it.
+// addNote adds the command's text to line, if the node still has the text and the caller may read
+// it.
 func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command *risk.Command) error {
 	index := noteIndex(leaf, command)
 	if line.Why != "" || index < 0 || l.noBodies.Load() {
@@ -58,36 +57,36 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 	return nil
 }
 
-// complaintWords decrypts the words of complaints with the keys of a profile. A nil complaintWords
+// complaintDecrypter decrypts complaint texts with the session's keys. A nil *complaintDecrypter
 // decrypts nothing.
-type complaintWords struct {
+type complaintDecrypter struct {
 	session *Session
 	node    apiv1.ComplaintsClient // nil until it is needed
 	conn    io.Closer
 }
 
-// read returns the words of a command about complaints. Sealed is true if the command also has
-// words that the profile cannot open.
-func (w *complaintWords) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
-	var all []string
+// read returns the complaint texts in a command. sealed is true if some of them could not be
+// decrypted.
+func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
+	var summaries []string
 	for i, body := range bodies {
-		complaint, ok := complaintOf(params, i)
+		complaint, ok := complaintID(params, i)
 		if !ok || len(body.Data) == 0 {
 			continue
 		}
-		words := w.open(ctx, complaint, body.Data)
+		words := d.open(ctx, complaint, body.Data)
 		if words == nil {
 			sealed = true
-		} else if summary := summaryOf(words); summary != "" && !slices.Contains(all, summary) {
-			all = append(all, summary)
+		} else if summary := summarise(words); summary != "" && !slices.Contains(summaries, summary) {
+			summaries = append(summaries, summary)
 		}
 	}
-	return strings.Join(all, "; "), sealed
+	return strings.Join(summaries, "; "), sealed
 }
 
-// complaintOf returns the complaint to which the words of an item belong. It returns false for the
-// act [risk.Share], because such an item has only keys and no words.
-func complaintOf(params risk.Params, item int) (id risk.ID, ok bool) {
+// complaintID returns the complaint that an item belongs to. It returns false for a [risk.Share]
+// item, which contains keys but no text.
+func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	switch p := params.(type) {
 	case *risk.Complain:
 		if item < len(p.Filings) {
@@ -101,49 +100,49 @@ func complaintOf(params risk.Params, item int) (id risk.ID, ok bool) {
 	return id, false
 }
 
-func summaryOf(words *client.Words) string {
-	var papers []string
+func summarise(words *client.Words) string {
+	var attachmentNames []string
 	for _, paper := range words.Papers {
-		papers = append(papers, paper.Name)
+		attachmentNames = append(attachmentNames, paper.Name)
 	}
-	return cmp.Or(words.Text, strings.Join(papers, ", "))
+	return cmp.Or(words.Text, strings.Join(attachmentNames, ", "))
 }
 
-// open opens the words of an item. It returns nil if the profile has no key for them.
-func (w *complaintWords) open(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
-	if w == nil || len(w.session.Profile.SealingKeys) == 0 {
+// open decrypts the text of an item. It returns nil if no key fits.
+func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
+	if d == nil || len(d.session.Profile.SealingKeys) == 0 {
 		return nil
 	}
-	if words, err := w.session.Profile.OpenWords(body); err == nil {
+	if words, err := d.session.Profile.OpenWords(body); err == nil {
 		return words
 	}
-	return w.openShared(ctx, complaint, body)
+	return d.openShared(ctx, complaint, body)
 }
 
-// openShared opens words that were shared with the profile's institution later. The key for them is
+// openShared decrypts a text that was shared with this institution after it was written. The key is
 // in a later step of the complaint.
-func (w *complaintWords) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
-	if w.node == nil {
-		conn, err := client.DialNode(w.session.Profile.Endpoint, w.session.TLS)
+func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.Words {
+	if d.node == nil {
+		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)
 		if err != nil {
 			return nil
 		}
-		w.node, w.conn = apiv1.NewComplaintsClient(conn), conn
+		d.node, d.conn = apiv1.NewComplaintsClient(conn), conn
 	}
-	found, err := w.node.GetComplaint(ctx, &apiv1.GetComplaintRequest{Id: complaint.String()})
+	record, err := d.node.GetComplaint(ctx, &apiv1.GetComplaintRequest{Id: complaint.String()})
 	if err != nil {
-		return nil // the ledger can be read without the words
+		return nil // the text is optional
 	}
-	for i, step := range w.session.Profile.OpenSteps(found) {
-		if step.Words != nil && string(found.Steps[i].Words) == string(body) {
+	for i, step := range d.session.Profile.OpenSteps(record) {
+		if step.Words != nil && string(record.Steps[i].Words) == string(body) {
 			return step.Words
 		}
 	}
 	return nil
 }
 
-func (w *complaintWords) close() {
-	if w != nil && w.conn != nil {
-		_ = w.conn.Close() // no call is under way
+func (d *complaintDecrypter) close() {
+	if d != nil && d.conn != nil {
+		_ = d.conn.Close() // no call is under way
 	}
 }

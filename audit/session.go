@@ -17,15 +17,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Session reads the ledger of the node that a profile names.
+// Session reads the ledger from the node configured in a client profile.
 type Session struct {
 	Profile *client.Profile
 	TLS     *tls.Config
 	Log     *Log
-	Network risk.Hash // zero if the profile names no network
+	Network risk.Hash // zero if the profile does not specify a network
 }
 
-// Open prepares to read the ledger of a profile. The caller has to close the Log.
+// Open returns a session for a profile. The caller must close its Log.
 func Open(profile *client.Profile) (*Session, error) {
 	s := &Session{Profile: profile}
 	var err error
@@ -38,48 +38,47 @@ func Open(profile *client.Profile) (*Session, error) {
 		}
 	}
 	if s.Log, err = OpenLog(profile.HTTP, profile.LogKey, s.TLS); err == nil {
-		s.Log.words = &complaintWords{session: s}
+		s.Log.words = &complaintDecrypter{session: s}
 	}
 	return s, err
 }
 
-// memoryLimit is the limit of the garbage collector in an audit, unless GOMEMLIMIT sets another
-// limit. An audit needs at most 400 MB for a ledger of any size. Without a limit, the process would
-// use more memory for garbage.
+// memoryLimit is the default for GOMEMLIMIT in an audit. An audit needs at most 400 MB, whatever
+// the size of the ledger. Without a limit, garbage would make the process larger.
 const memoryLimit = 640 << 20
 
-// LimitMemory sets a limit for the garbage collector. Call it before a ledger is applied.
+// LimitMemory sets the runtime's soft memory limit. Call it before verifying a ledger.
 func LimitMemory() {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(memoryLimit)
 	}
 }
 
-// Verification has the options for [Session.Verify].
+// Verification holds the options for [Session.Verify].
 type Verification struct {
 	Options
-	// States also reads and verifies the records of every node.
+	// States enables verifying the stored records of every node.
 	States bool
-	// Evidence also compares the checkpoints of the nodes, and makes evidence if they contradict
-	// each other. It has an effect on [Options.Anew], too: although the replica is made again, the
-	// ledger must begin with the leaves that an earlier audit has verified.
+	// Evidence enables comparing the nodes' checkpoints and collecting evidence of contradictions.
+	// With [Options.Anew], it also requires the ledger to extend the checkpoint saved by an earlier
+	// audit.
 	Evidence bool
-	// Passed is called after the ledger was verified, and before the nodes' records are read. It
-	// may be nil.
+	// Passed, if not nil, is called after the ledger has been verified and before the nodes' records
+	// are read.
 	Passed func()
 }
 
-// Account has the results of a verification. After an error, some of them are missing.
+// Account holds the results of a verification. After an error, it may be incomplete.
 type Account struct {
 	Signed *Signed      // the checkpoint that was verified
 	Report *Report      // nil if the ledger did not pass
 	Nodes  []NodeReport // results for the records of each node
-	Alarms []Alarm      // may have evidence; see [Verification]
+	Alarms []Alarm      // see [Verification.Evidence]
 }
 
-// Verify verifies the current ledger. If it returns an error, the account has the results up to the
-// error, or is nil if there was no checkpoint to verify. Wrong records of a node are no error of
-// Verify. They are in the account, in the report about the node.
+// Verify verifies the current ledger. On error, it returns the partial results, or nil if it could
+// not fetch a checkpoint. Bad records on a node are reported in [Account.Nodes] rather than as an
+// error.
 func (s *Session) Verify(ctx context.Context, v Verification) (*Account, error) {
 	signed, err := s.Log.Checkpoint(ctx)
 	if err != nil {
@@ -88,7 +87,7 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*Account, error) 
 	v.Network = s.Network
 	account := &Account{Signed: signed}
 	if v.Evidence && v.Anew {
-		err = s.Log.compareKept(ctx, v.Keep, signed)
+		err = s.Log.compareWithSavedCheckpoint(ctx, v.Keep, signed)
 	}
 	var replica *Replica
 	var report *Report
@@ -119,8 +118,9 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*Account, error) 
 	return account, errors.Join(err, replica.Close())
 }
 
-// Then applies the ledger up to a size, with those bodies that still exist. The result can check
-// payments as of that size; see [Replica.Then]. The report describes the applied ledger.
+// Then rebuilds the state at a past ledger size, so that payments can be checked against it; see
+// [Replica.Then]. Data erased since then is missing. The report describes the applied part of the
+// ledger.
 func (s *Session) Then(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*Then, *Report, error) {
 	o.Network, o.Bodies = s.Network, true
 	replica, report, err := VerifyAt(ctx, s.Log, signed, size, o)
@@ -134,8 +134,7 @@ func (s *Session) Then(ctx context.Context, signed *Signed, size uint64, at time
 	return past, report, nil
 }
 
-// Nodes returns the nodes of the network, as the profile's node reports them. They are not
-// verified.
+// Nodes returns the nodes of the network as reported by the session's node, without verification.
 func (s *Session) Nodes(ctx context.Context) ([]*apiv1.Node, error) {
 	conn, err := client.DialNode(s.Profile.Endpoint, s.TLS)
 	if err != nil {
@@ -146,8 +145,8 @@ func (s *Session) Nodes(ctx context.Context) ([]*apiv1.Node, error) {
 	return response.GetNodes(), err
 }
 
-// TokenKeys reads the token keys in use from the profile's node. If the file exists, it adds those
-// keys in the file that belong to closed epochs.
+// TokenKeys returns the keys for hashing identifiers. It fetches the current keys from the
+// session's node, and adds older keys from file, if that exists.
 func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, error) {
 	conn, err := client.DialNode(s.Profile.Endpoint, s.TLS)
 	if err != nil {
@@ -158,11 +157,11 @@ func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, 
 	if err != nil {
 		return nil, err
 	}
-	old, err := node.LoadTokenKeys(file)
+	fileKeys, err := node.LoadTokenKeys(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return keys, nil
 	}
-	for _, key := range old {
+	for _, key := range fileKeys {
 		if !slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
 			keys = append(keys, key)
 		}
@@ -170,9 +169,9 @@ func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, 
 	return keys, err
 }
 
-// TokenKeys reads the token keys in use from a node.
-func TokenKeys(ctx context.Context, from apiv1.TokensClient) ([]node.TokenKey, error) {
-	response, err := from.Keyring(ctx, &apiv1.KeyringRequest{})
+// TokenKeys fetches the current keys for hashing identifiers from a node.
+func TokenKeys(ctx context.Context, tokensClient apiv1.TokensClient) ([]node.TokenKey, error) {
+	response, err := tokensClient.Keyring(ctx, &apiv1.KeyringRequest{})
 	if err != nil {
 		return nil, fmt.Errorf("token key: %w", err)
 	}

@@ -18,16 +18,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keptSigners is a file in the directory of a kept replica. It has the nodes that the ledger has
-// named, and a checksum.
+// keptSigners is the file in an audit directory that stores [Signers] and a checksum.
 const keptSigners = "signers"
 
-// Signers has all nodes that the ledger has ever named, and the keys with which they sign messages
-// between institutions.
+// Signers lists every node ever registered in the ledger, with the keys that it used to sign
+// messages between institutions.
 type Signers struct {
 	Network string    `json:"network"`
 	Origin  string    `json:"origin"`
-	Size    uint64    `json:"size"` // number of leaves that were read
+	Size    uint64    `json:"size"` // number of ledger entries (leaves) read
 	Root    []byte    `json:"root"` // root of the ledger at that size
 	Nodes   []*Signer `json:"nodes"`
 }
@@ -42,9 +41,9 @@ type Signer struct {
 	LeftMs      int64  `json:"left_ms,omitempty"` // when the node left the network
 }
 
-// ReadSigners verifies the ledger and collects its nodes. If [Options.Keep] names a directory,
-// ReadSigners saves the nodes there, so that the next call reads only new leaves. If the saved
-// nodes are missing or damaged, it reads all leaves again and verifies them against the tree.
+// ReadSigners verifies the ledger and collects its nodes. If [Options.Keep] is set, it saves the
+// nodes in that directory, so that the next call reads only new leaves. If the saved file is
+// missing or damaged, it rereads and verifies all leaves.
 func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 	s := &Signers{}
 	if o.Keep != "" && !o.Anew {
@@ -60,7 +59,7 @@ func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = s.readRest(ctx, log, signed, saved); err == nil {
+	if err = s.readSkippedLeaves(ctx, log, signed, saved); err == nil {
 		s.Network, s.Origin, s.Root = report.Network.String(), report.Origin, signed.Root[:]
 	}
 	if err == nil && o.Keep != "" {
@@ -69,9 +68,10 @@ func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 	return s, errors.Join(err, r.Close())
 }
 
-// readRest reads the leaves that VerifyAt has not read, because the kept replica had them already. The saved nodes
-// may belong to another ledger, if an audit has made the directory again. Then readRest reads all leaves.
-func (s *Signers) readRest(ctx context.Context, log *Log, signed *Signed, saved Signers) error {
+// readSkippedLeaves reads the leaves that s still lacks because VerifyAt had applied them in an
+// earlier audit. If the saved nodes belong to a different ledger, it starts over from the first
+// leaf.
+func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signed, saved Signers) error {
 	isSameLedger := saved.Size <= signed.Size
 	if isSameLedger && saved.Size > 0 {
 		root, err := ledger.RootAt(saved.Size, log.Hashes(ctx, signed.Checkpoint))
@@ -97,8 +97,8 @@ func (s *Signers) readRest(ctx context.Context, log *Log, signed *Signed, saved 
 	})
 }
 
-// KeptSigners returns the nodes that an earlier [ReadSigners] has saved in a directory. It returns
-// no nodes if the file is missing or damaged.
+// KeptSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty if the
+// file is missing or damaged.
 func KeptSigners(dir string) *Signers {
 	data, err := os.ReadFile(filepath.Join(dir, keptSigners))
 	if err != nil {
@@ -121,7 +121,7 @@ func (s *Signers) save(dir string) error {
 	return durable.ReplaceFile(filepath.Join(dir, keptSigners), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...))
 }
 
-// visit reads the leaf with the index s.Size. It ignores all other leaves.
+// visit processes a leaf if it is the next one, and ignores it otherwise.
 func (s *Signers) visit(index uint64, raw []byte) {
 	if index != s.Size {
 		return
@@ -147,16 +147,15 @@ func (s *Signers) visit(index uint64, raw []byte) {
 	}
 }
 
-// addRecord adds the record of a node. It replaces the node's last record if the key and the
-// institution are the same.
+// addRecord adds a node's record, replacing an earlier record with the same node, key and
+// institution.
 func (s *Signers) addRecord(record *Signer) {
 	s.Nodes = append(slices.DeleteFunc(s.Nodes, func(n *Signer) bool {
 		return n.ID == record.ID && n.LeftMs == 0 && n.Institution == record.Institution && bytes.Equal(n.Key, record.Key)
 	}), record)
 }
 
-// currentNodes returns the nodes that an institution has in the network now, each with its newest
-// record.
+// currentNodes returns the newest record of each of an institution's current nodes.
 func (s *Signers) currentNodes(institution string) (nodes []*Signer) {
 	newest := map[string]*Signer{}
 	for _, n := range s.Nodes {
@@ -170,19 +169,19 @@ func (s *Signers) currentNodes(institution string) (nodes []*Signer) {
 	return nodes
 }
 
-// nodeAt returns the node with the given address. If this node has left the network, it returns the
-// last node that had the address. It returns nil if no node ever had it.
-func (s *Signers) nodeAt(address string) (found *Signer) {
+// nodeAt returns the node with an address, or nil. It prefers a current node, and otherwise returns
+// the last node that had the address.
+func (s *Signers) nodeAt(address string) (match *Signer) {
 	for _, n := range s.Nodes {
-		if n.API == address && (found == nil || n.LeftMs == 0 || found.LeftMs != 0) {
-			found = n
+		if n.API == address && (match == nil || n.LeftMs == 0 || match.LeftMs != 0) {
+			match = n
 		}
 	}
-	return found
+	return match
 }
 
-// Know reports whether s has all nodes that have signed these messages. If not, the ledger may have
-// named further nodes since s was read.
+// Know reports whether s contains all nodes that signed the messages and receipts in e. If not, s
+// may be out of date.
 func (s *Signers) Know(e *Exchange) bool {
 	knownIDs := map[string]bool{"": true}
 	for _, n := range s.Nodes {
@@ -198,30 +197,29 @@ func (s *Signers) Know(e *Exchange) bool {
 	return true
 }
 
-// findSigner returns the record of the node with the id node whose key has made a signature. Check
-// verifies the signature with a key. If the node had left the network before the time at,
-// findSigner returns its record and an error.
-func (s *Signers) findSigner(node string, at int64, check func(ledger.Verifier) error) (signer *Signer, err error) {
-	err = fmt.Errorf("the ledger names no node %s", node)
+// findSigner returns the record of nodeID whose key passes verify. If that node left the network
+// before signedAt, findSigner returns both the record and an error.
+func (s *Signers) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
+	err = fmt.Errorf("the ledger names no node %s", nodeID)
 	for _, n := range s.Nodes {
-		if n.ID != node {
+		if n.ID != nodeID {
 			continue
 		}
 		key, keyErr := ledger.NewVerifier(s.Origin, n.Key)
 		if keyErr != nil {
 			return nil, keyErr
 		}
-		switch signatureErr := check(key); {
+		switch signatureErr := verify(key); {
 		case signatureErr != nil:
 			err = signatureErr
-		case n.LeftMs == 0 || at <= n.LeftMs:
+		case n.LeftMs == 0 || signedAt <= n.LeftMs:
 			return n, nil
 		default:
 			signer = n
 		}
 	}
 	if signer != nil {
-		err = fmt.Errorf("%s of %s has signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.Moment(at), apiv1.Moment(signer.LeftMs))
+		err = fmt.Errorf("%s of %s has signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.Moment(signedAt), apiv1.Moment(signer.LeftMs))
 	}
 	return signer, err
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Phrase is a format with its arguments. Among the arguments, reporting ids (the pseudonyms of
-// institutions) have the type [risk.ID], and words of the protocol have a type with a String
-// method. So a caller can replace the ids by names, and translate the words.
+// Phrase is a format string with its arguments. The arguments keep their types, so that a caller
+// can translate protocol terms and replace each [risk.ID] with an institution's name.
 type Phrase struct {
 	Format string
 	Args   []any
@@ -25,8 +24,8 @@ func (p Phrase) String() string {
 	return fmt.Sprintf(p.Format, p.Args...)
 }
 
-// describeSubject describes the subject of a command, such as the admitted institution, but not its items. It also
-// returns the command's comment. Both results may be empty.
+// describeSubject returns a short description of a command's target, such as the admitted
+// institution, and the command's comment. Both may be empty.
 func describeSubject(params risk.Params) (about Phrase, comment string) {
 	switch p := params.(type) {
 	case *risk.Found:
@@ -55,11 +54,11 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		if p.StopsOlderPrograms() {
 			return phrase("no code; programs of protocol 2 stop"), ""
 		}
-		return phrase("%s", namesOf(&p.Change)), ""
+		return phrase("%s", formatInstitutionNames(&p.Change)), ""
 	case *risk.SetProducts:
-		return phrase("%s", productsOf(p)), ""
+		return phrase("%s", formatProducts(p)), ""
 	case *risk.Permits:
-		return phrase("%s", permitsOf(p)), ""
+		return phrase("%s", formatPermits(p)), ""
 	case *risk.Undo:
 		if p.IsAbuse {
 			return phrase("%d-%d of %s, as abuse", p.From, p.To, p.Reporter), ""
@@ -70,8 +69,8 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 	}
 }
 
-// describeVersion describes the subject of a command about a version: the number of a rule set, a policy, a token key
-// or a protocol.
+// describeVersion is describeSubject for commands that refer to a version of a rule set, policy,
+// token key or protocol.
 func describeVersion(params risk.Params) Phrase {
 	switch p := params.(type) {
 	case *risk.ActivateRules:
@@ -103,13 +102,12 @@ func describeVersion(params risk.Params) Phrase {
 	}
 }
 
-// maxNamed is the largest number of institutions or changes that a text names. If there are more, the text ends with
-// the number of the rest.
-const maxNamed = 5
+// maxListed is the number of entries after which a description ends with "N more".
+const maxListed = 5
 
-func namesOf(change *risk.InstitutionCodes) string {
+func formatInstitutionNames(change *risk.InstitutionCodes) string {
 	var texts []string
-	for _, entry := range change.List[:min(len(change.List), maxNamed)] {
+	for _, entry := range change.List[:min(len(change.List), maxListed)] {
 		names := make([]string, len(entry.Names))
 		for i, name := range entry.Names {
 			names[i] = name.Name
@@ -122,7 +120,7 @@ func namesOf(change *risk.InstitutionCodes) string {
 	return strings.Join(texts, ", ")
 }
 
-func productsOf(p *risk.SetProducts) string {
+func formatProducts(p *risk.SetProducts) string {
 	var texts []string
 	for _, entry := range p.Products {
 		texts = append(texts, entry.ID)
@@ -130,9 +128,9 @@ func productsOf(p *risk.SetProducts) string {
 	return strings.Join(texts, ", ")
 }
 
-func permitsOf(p *risk.Permits) string {
+func formatPermits(p *risk.Permits) string {
 	var texts []string
-	for _, c := range p.Changes[:min(len(p.Changes), maxNamed)] {
+	for _, c := range p.Changes[:min(len(p.Changes), maxListed)] {
 		texts = append(texts, fmt.Sprintf("%s %s for %s", c.Act, c.Product, c.Acquirer))
 	}
 	if more := len(p.Changes) - len(texts); more > 0 {

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testLedger is a ledger without a real network. It applies commands to a store as Raft would, one
-// second apart, and imitates the HTTP server of one node. So tests can make large ledgers quickly.
+// testLedger builds large ledgers quickly, without a network. It applies commands directly to a
+// store, with timestamps one second apart, and fakes the HTTP server of one node.
 type testLedger struct {
 	t          testing.TB
 	store      *store.Store
@@ -30,7 +30,7 @@ type testLedger struct {
 	now        int64
 	index      uint64
 	subject    uint32
-	batchLines int // commands are applied when they have so many lines
+	batchItems int // number of items to collect before applying them
 	entries    []store.Entry
 
 	mu            sync.Mutex
@@ -49,7 +49,7 @@ func testKey(name string) ed25519.PrivateKey {
 
 func newTestLedger(t testing.TB) *testLedger {
 	t.Helper()
-	l := &testLedger{t: t, batchLines: 64, dir: t.TempDir(), now: 1_750_000_000_000, requestCounts: map[string]int{},
+	l := &testLedger{t: t, batchItems: 64, dir: t.TempDir(), now: 1_750_000_000_000, requestCounts: map[string]int{},
 		hub: [2]ed25519.PrivateKey{testKey("hub one"), testKey("hub two")}, member: testKey("member"), node: testKey("node")}
 	l.reopen()
 	t.Cleanup(func() { l.must(l.store.Close()) })
@@ -104,29 +104,29 @@ func (l *testLedger) apply() {
 	l.entries = l.entries[:0]
 }
 
-// reportMany lets the member report addresses in count commands, each with the given number of
-// lines.
-func (l *testLedger) reportMany(count, lines int) {
+// reportMany applies count commands in which the member lists IP addresses, itemsPerCommand in
+// each.
+func (l *testLedger) reportMany(count, itemsPerCommand int) {
 	l.t.Helper()
 	for range count {
-		items, bodies := make([]risk.Item, lines), make([]risk.Body, lines)
+		items, bodies := make([]risk.Item, itemsPerCommand), make([]risk.Body, itemsPerCommand)
 		for i := range items {
 			items[i], bodies[i] = l.newListing()
 		}
 		l.propose(memberID, &risk.Listings{}, items, bodies, l.member)
-		if len(l.entries)*lines >= l.batchLines {
+		if len(l.entries)*itemsPerCommand >= l.batchItems {
 			l.apply()
 		}
 	}
 	l.apply()
 }
 
-// newListing returns a listing of the next address for 30 days.
+// newListing returns a 30-day listing of a new IP address.
 func (l *testLedger) newListing() (risk.Item, risk.Body) {
 	l.t.Helper()
 	l.subject++
 	token := risk.Token{2}
-	binary.BigEndian.PutUint32(token[1:], l.subject*2654435761) // spreads the tokens evenly, as hashes are
+	binary.BigEndian.PutUint32(token[1:], l.subject*2654435761) // spread the tokens evenly, like hashes
 	content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 1}
 	data, err := content.Encode()
 	l.must(err)

@@ -11,22 +11,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LossCause is the cause for which a listing has lost its words: the token, the note and other fields that the ledger has
-// only as a hash.
+// LossCause explains why a listing lost its body. The body contains the token, the note and other
+// erasable fields. The ledger keeps only its hash. Messages call the body "words".
 type LossCause string
 
 // The causes of a loss.
 const (
 	LossByLift      LossCause = "error"    // the listing was ended as an error
-	LossByUndo      LossCause = "undone"   // the report that made the listing was undone
-	LossByRestore   LossCause = "restored" // an undo restored the listing's earlier words
-	LossByErasure   LossCause = "erased"   // the words were destroyed by order of the hub
-	LossByRevision  LossCause = "revised"  // the listing was revised, and has newer words
-	LossUnexplained LossCause = "removed"  // no later leaf explains the loss
+	LossByUndo      LossCause = "undone"   // the report that created the listing was undone
+	LossByRestore   LossCause = "restored" // an undo restored the listing's earlier body
+	LossByErasure   LossCause = "erased"   // the hub ordered the body to be erased
+	LossByRevision  LossCause = "revised"  // a revision replaced the body
+	LossUnexplained LossCause = "removed"  // no later ledger entry explains the loss
 )
 
-// Sentence returns a format, whose arguments are the listing and the time of the loss. For
-// [LossUnexplained], the listing is the only argument.
+// Sentence returns a format string that takes the listing and the time of the loss. The format for
+// [LossUnexplained] takes only the listing.
 func (l LossCause) Sentence() string {
 	switch l {
 	case LossByLift:
@@ -44,12 +44,12 @@ func (l LossCause) Sentence() string {
 	}
 }
 
-// LostListing is a listing that was in force at an earlier time, but has lost its words of that time.
+// LostListing is a listing that was in force at a past time, but whose body from that time is gone.
 type LostListing struct {
 	Listing risk.ListingID
 	Cause   LossCause
-	At      time.Time // when its words were lost; zero for [LossUnexplained]
-	Leaf    uint64    // leaf of the command that caused the loss
+	At      time.Time // time of the loss; zero for [LossUnexplained]
+	Leaf    uint64    // ledger index of the command that caused the loss
 }
 
 func (l *LostListing) String() string {
@@ -59,16 +59,16 @@ func (l *LostListing) String() string {
 	return fmt.Sprintf(l.Cause.Sentence(), l.Listing, l.At.UTC().Format(time.RFC3339))
 }
 
-// UnknownAnswerError means that the answer to a check as of an earlier time cannot be computed any more. Some listings
-// that were in force at that time have lost their words, and might have changed the answer.
+// UnknownAnswerError means that a past check cannot be repeated, because lost listings might have
+// changed its answer.
 type UnknownAnswerError struct {
-	Listings []LostListing // lost listings about the payment, the oldest first
-	// Unidentified is the number of lost listings and protections whose subject is not known. Each of
-	// them might be about the payment, because the payment has an identifier of the same kind.
+	Listings []LostListing // lost listings that concern the payment, oldest first
+	// Unidentified is the number of lost listings and protections with an unknown subject. Each might
+	// concern the payment, because the payment has an identifier of the same kind.
 	Unidentified int
 }
 
-// UnidentifiedFormat is the format of the message with [UnknownAnswerError.Unidentified].
+// UnidentifiedFormat is the message format for [UnknownAnswerError.Unidentified].
 const UnidentifiedFormat = "listings and protections that were removed since, and may have been about this payment: %d"
 
 func (e *UnknownAnswerError) Error() string {
@@ -84,8 +84,8 @@ func (e *UnknownAnswerError) Error() string {
 
 // errorFor returns a [*UnknownAnswerError] if lost listings could have changed the answer to a check,
 // and nil otherwise.
-func (f *lostListings) errorFor(req *apiv1.CheckRequest) error {
-	if f == nil {
+func (lost *lostListings) errorFor(req *apiv1.CheckRequest) error {
+	if lost == nil {
 		return nil
 	}
 	e := &UnknownAnswerError{}
@@ -94,14 +94,14 @@ func (f *lostListings) errorFor(req *apiv1.CheckRequest) error {
 		for _, t := range subject.Tokens {
 			kind, err := risk.ParseKind(cmp.Or(t.Kind, subject.Kind))
 			if err != nil || len(t.Token) != len(risk.Token{}) {
-				continue // the check itself returns an error for it
+				continue // the check itself reports this error
 			}
-			a := subjectKind{kind, risk.Scope{Family: risk.Family(t.Scope.GetFamily()), Length: uint8(t.Scope.GetLength())}}
-			if !seenKinds[a] {
-				seenKinds[a] = true
-				e.Unidentified += f.unidentified[a]
+			key := subjectKind{kind, risk.Scope{Family: risk.Family(t.Scope.GetFamily()), Length: uint8(t.Scope.GetLength())}}
+			if !seenKinds[key] {
+				seenKinds[key] = true
+				e.Unidentified += lost.unidentified[key]
 			}
-			for _, l := range f.find(a, risk.Token(t.Token)) {
+			for _, l := range lost.find(key, risk.Token(t.Token)) {
 				e.Listings = append(e.Listings, l.LostListing)
 			}
 		}

@@ -205,7 +205,7 @@ func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error
 		return nil
 	}
 	wrong := error(wrongState{fmt.Errorf("at %d leaves its %d records give digest %s, leaf %d says %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
-	if r.hasNoLeaves() {
+	if r.isStateOnly() {
 		return fmt.Errorf("%w; an audit that keeps nothing names the record", wrong) // this replica has no leaves to find it
 	}
 	return cmp.Or(r.firstBadRecord(ctx, log), wrong)
@@ -237,14 +237,14 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 // tree returns a reader for the hashes of the ledger. If the replica has only the state, they are
 // read from the node.
 func (r *Replica) tree(ctx context.Context) ledger.HashReader {
-	if r.hasNoLeaves() {
+	if r.isStateOnly() {
 		return r.log.Hashes(ctx, r.held)
 	}
 	return r.store.Hashes
 }
 
 func (r *Replica) leafAt(ctx context.Context, index uint64) (*risk.Leaf, error) {
-	if r.hasNoLeaves() {
+	if r.isStateOnly() {
 		return r.log.leafAt(ctx, r.held, index)
 	}
 	encoded, err := r.store.Leaf(index)
