@@ -18,8 +18,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A real network begins with one node of its hub. All other nodes join by invitation, also the hub's further
-// nodes. So each machine makes its own keys, and no machine ever has the keys of another.
+// A production network starts with one node, run by the hub (the institution that administers the
+// network). All other nodes join by invitation, including the hub's own. This way each machine
+// generates its own keys, and never sees another machine's.
 
 // FoundOptions describe the new network.
 type FoundOptions struct {
@@ -29,21 +30,21 @@ type FoundOptions struct {
 	Node        string // the first node's name
 	// Raft, API and HTTP are the addresses where the node listens and where others reach it.
 	Raft, API, HTTP string
-	// Keys is the number of the hub's keys. Threshold is the number of them that must sign a
-	// command that affects the whole network.
+	// Keys is the number of signing keys for the hub. Threshold of them must sign any command that
+	// affects the whole network.
 	Keys, Threshold int
 	Rules           []byte // the first rule set; nil for none
 	Now             time.Time
 }
 
-// Founded has the paths of the new files.
+// Founded describes the new network and its files.
 type Founded struct {
 	Network string // the network's id
 	Config  string // the first node's configuration
-	Profile string // the hub's profile
+	Profile string // the hub's client configuration
 }
 
-// networkName matches valid names of networks. The name is part of certificates and of the ledger's
+// networkName matches valid network names. The name appears in certificates and in the ledger's
 // name.
 var networkName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
 
@@ -81,8 +82,8 @@ type founder struct {
 	founding []*risk.Signed
 }
 
-// Found writes the directory of a new network: its CA, the hub's keys and profile, and the first
-// node's directory. The directory appears only when it is complete.
+// Found creates the directory of a new network, with the CA, the hub's keys and profile, and the
+// first node's files. The directory appears atomically.
 func Found(o FoundOptions) (*Founded, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
@@ -104,7 +105,7 @@ func Found(o FoundOptions) (*Founded, error) {
 		_, key, _ := ed25519.GenerateKey(rand.Reader)
 		f.keys = append(f.keys, key)
 	}
-	client.SortKeys(f.keys) // the last keys become the spare ones
+	client.SortKeys(f.keys) // the last keys become spares
 	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub} {
 		if err := write(); err != nil {
 			return nil, err
@@ -116,7 +117,7 @@ func Found(o FoundOptions) (*Founded, error) {
 	return &Founded{Network: f.network.String(), Config: filepath.Join(o.Dir, o.Node, configFile), Profile: filepath.Join(o.Dir, o.Institution+".yaml")}, nil
 }
 
-// writeAll writes files into a subdirectory of the folder.
+// writeAll writes files into a subdirectory of the new directory.
 func (f *founder) writeAll(dir string, files map[string][]byte) error {
 	if err := os.MkdirAll(filepath.Join(f.dir.tempPath, dir), 0o700); err != nil {
 		return fmt.Errorf("dir: %w", err)
@@ -139,7 +140,7 @@ func (f *founder) writeAuthority() error {
 
 func (f *founder) origin() string { return "risknet/" + f.Name }
 
-// writeFirstNode writes the files that the first node's machine needs, and no others.
+// writeFirstNode writes only the files that the first node's machine needs.
 func (f *founder) writeFirstNode() error {
 	var err error
 	if f.founding, err = f.commands(); err != nil {
@@ -168,22 +169,23 @@ func (f *founder) writeFirstNode() error {
 	})
 }
 
-// commands returns the first commands of the ledger: the network, its first node and its rules.
+// commands returns the first commands of the ledger. They create the network, add its first node
+// and activate its rules.
 func (f *founder) commands() ([]*risk.Signed, error) {
 	var hubKeys []risk.PublicKey
 	for _, key := range f.keys {
 		hubKeys = append(hubKeys, publicKey(key))
 	}
-	list := []risk.Params{
+	commandParams := []risk.Params{
 		&risk.Found{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
 			HubCommitment: risk.CommitInstitution(f.salt, f.reporter, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
 		&risk.PutNode{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.logKey)},
 	}
 	if len(f.Rules) > 0 {
-		list = append(list, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
+		commandParams = append(commandParams, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
 	}
 	var commands []*risk.Signed
-	for _, params := range list {
+	for _, params := range commandParams {
 		signed, err := f.sign(params)
 		if err != nil {
 			return nil, err
@@ -209,8 +211,8 @@ func (f *founder) sign(params risk.Params) (*risk.Signed, error) {
 	return risk.Sign(c, bodies, f.keys...)
 }
 
-// writeHub writes the hub's keys and its profile. The profile names as many keys as the threshold
-// needs. The others are spare.
+// writeHub writes the hub's keys and profile. The profile lists only Threshold keys. The others are
+// spares.
 func (f *founder) writeHub() error {
 	cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleHub, Name: f.Institution}, nil, f.Now)
 	if err != nil {
@@ -221,7 +223,7 @@ func (f *founder) writeHub() error {
 		return err
 	}
 	files := map[string][]byte{"tls.pem": cert, "tls.key": key, "outbox.ndjson": outbox}
-	var signing []string
+	var signingKeyPaths []string
 	for i, key := range f.keys {
 		text, err := node.SigningKeyPEM(key)
 		if err != nil {
@@ -229,18 +231,18 @@ func (f *founder) writeHub() error {
 		}
 		name := fmt.Sprintf("signing-%d.key", i+1)
 		files[name] = text
-		signing = append(signing, f.Institution+"/"+name)
+		signingKeyPaths = append(signingKeyPaths, f.Institution+"/"+name)
 	}
 	if err := f.writeAll(f.Institution, files); err != nil {
 		return err
 	}
 	profile := map[string]any{
 		"endpoint": f.API, "http": f.HTTP, "ca": "ca.pem", "certificate": f.Institution + "/tls.pem", "key": f.Institution + "/tls.key",
-		"signing_key": signing[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.reporter.String(),
+		"signing_key": signingKeyPaths[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.reporter.String(),
 		"network": f.network.String(), "log_key": node.LogVerifier(f.origin(), f.logKey),
 	}
 	if f.Threshold > 1 {
-		profile["cosigning_keys"] = signing[1:f.Threshold]
+		profile["cosigning_keys"] = signingKeyPaths[1:f.Threshold]
 	}
 	text, err := yaml.Marshal(profile)
 	if err != nil {

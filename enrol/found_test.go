@@ -18,8 +18,8 @@ func foundOptions(t *testing.T) enrol.FoundOptions {
 }
 
 func TestFoundWritesAllFiles(t *testing.T) {
-	o := foundOptions(t)
-	founded, err := enrol.Found(o)
+	options := foundOptions(t)
+	founded, err := enrol.Found(options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,14 +31,14 @@ func TestFoundWritesAllFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cfg.Network != founded.Network || cfg.Reporter != profile.Reporter || profile.Endpoint != o.API || profile.HubKeys() != 2 {
-		t.Errorf("%+v\n%+v", cfg, profile)
+	if cfg.Network != founded.Network || cfg.Reporter != profile.Reporter || profile.Endpoint != options.API || profile.HubKeys() != 2 {
+		t.Errorf("the node's configuration and the hub's profile do not match the options:\n%+v\n%+v", cfg, profile)
 	}
-	outbox, err := os.ReadFile(filepath.Join(o.Dir, "hub", "outbox.ndjson"))
+	outbox, err := os.ReadFile(filepath.Join(options.Dir, "hub", "outbox.ndjson"))
 	if err != nil || !strings.Contains(string(outbox), founded.Network) {
-		t.Errorf("the founding is not in the hub's outbox: %s, %v", outbox, err)
+		t.Errorf("the founding command is not in the hub's outbox: %s, %v", outbox, err)
 	}
-	err = filepath.WalkDir(o.Dir, func(path string, entry os.DirEntry, err error) error {
+	err = filepath.WalkDir(options.Dir, func(path string, entry os.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -58,16 +58,16 @@ func TestFoundRefusesWrongOptions(t *testing.T) {
 		change func(*enrol.FoundOptions)
 		want   string
 	}{
-		"a name with spaces":     {func(o *enrol.FoundOptions) { o.Name = "my network" }, "name"},
-		"an unspecified address": {func(o *enrol.FoundOptions) { o.Raft = "0.0.0.0:7001" }, "raft"},
-		"too few keys":           {func(o *enrol.FoundOptions) { o.Keys = 1 }, "threshold"},
-		"an existing directory":  {func(o *enrol.FoundOptions) { o.Dir = filepath.Dir(o.Dir) }, "exists"},
-		"a node without a name":  {func(o *enrol.FoundOptions) { o.Node = "" }, "node"},
-		"one address for two":    {func(o *enrol.FoundOptions) { o.API = o.Raft }, ""},
+		"a name with spaces":                 {func(options *enrol.FoundOptions) { options.Name = "my network" }, "name"},
+		"an unspecified address":             {func(options *enrol.FoundOptions) { options.Raft = "0.0.0.0:7001" }, "raft"},
+		"too few keys":                       {func(options *enrol.FoundOptions) { options.Keys = 1 }, "threshold"},
+		"an existing directory":              {func(options *enrol.FoundOptions) { options.Dir = filepath.Dir(options.Dir) }, "exists"},
+		"a node without a name":              {func(options *enrol.FoundOptions) { options.Node = "" }, "node"},
+		"the same address for two listeners": {func(options *enrol.FoundOptions) { options.API = options.Raft }, ""},
 	} {
-		o := foundOptions(t)
-		c.change(&o)
-		if _, err := enrol.Found(o); err == nil || !strings.Contains(err.Error(), c.want) {
+		options := foundOptions(t)
+		c.change(&options)
+		if _, err := enrol.Found(options); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -9,21 +9,21 @@ import (
 )
 
 func TestSettingsHaveTheReportingID(t *testing.T) {
-	otherID, ownID := risk.ID{5}, risk.ID{6}
+	idFromHub, idFromOperator := risk.ID{5}, risk.ID{6}
 	for name, c := range map[string]struct {
 		hubReporter  risk.ID
 		changeConfig func(*node.Config)
 		want         string
 	}{
-		"the hub knows the reporting id":                      {otherID, nil, otherID.String()},
+		"the hub knows the reporting id":                      {idFromHub, nil, idFromHub.String()},
 		"the hub does not know the reporting id":              {risk.ID{}, nil, ""},
-		"the operator sets the reporting id":                  {risk.ID{}, func(cfg *node.Config) { cfg.Reporter = ownID.String() }, ownID.String()},
-		"the operator sets another reporting id than the hub": {otherID, func(cfg *node.Config) { cfg.Reporter = ownID.String() }, ownID.String()},
+		"the operator sets the reporting id":                  {risk.ID{}, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
+		"the operator sets another reporting id than the hub": {idFromHub, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := openInvitation(t, nil)
-			d.registry.reporter = c.hubReporter
-			o := d.joinOptions()
+			invitation := openInvitation(t, nil)
+			invitation.registry.reporter = c.hubReporter
+			o := invitation.joinOptions()
 			o.Tune = c.changeConfig
 			files, err := Join(t.Context(), o)
 			if err != nil {
@@ -36,14 +36,14 @@ func TestSettingsHaveTheReportingID(t *testing.T) {
 	}
 }
 
-// A node that joins with the program of the first release refuses messages with unknown fields. So
-// it must not get the reporting id (the pseudonym under which its institution reports).
+// The reporting id is the pseudonym under which an institution reports. It must not be sent to a
+// joining node of the first release, because that release refuses messages with unknown fields.
 func TestOlderJoinerGetsNoReportingID(t *testing.T) {
-	d := openInvitation(t, nil)
-	d.registry.reporter = risk.ID{5}
-	olderTLS := inviterTLS(d.invitation.Token().CA)
+	invitation := openInvitation(t, nil)
+	invitation.registry.reporter = risk.ID{5}
+	olderTLS := inviterTLS(invitation.invitation.Token().CA)
 	olderTLS.NextProtos = nil
-	conn, err := tls.Dial("tcp", d.invitation.Token().Address, olderTLS)
+	conn, err := tls.Dial("tcp", invitation.invitation.Token().Address, olderTLS)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,17 +52,17 @@ func TestOlderJoinerGetsNoReportingID(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &manualJoiner{joiner: &joiner{options: d.joinOptions(), keys: keys, conn: conn}, t: t}
-	if err := s.exchangeProofs(); err != nil {
+	oldJoiner := &manualJoiner{joiner: &joiner{options: invitation.joinOptions(), keys: keys, conn: conn}, t: t}
+	if err := oldJoiner.exchangeProofs(); err != nil {
 		t.Fatal(err)
 	}
-	s.sendRequest(csrFor("n6"), nil)
-	if err := expectWord(s.conn, wordApproved); err != nil {
+	oldJoiner.sendRequest(csrFor("n6"), nil)
+	if err := expectWord(oldJoiner.conn, wordApproved); err != nil {
 		t.Fatal(err)
 	}
-	s.send(&statusMessage{Word: wordReady})
-	var a admission
-	if err := receiveOrError(s.conn, &a); err != nil || a.Reporter != "" || len(a.TokenKeys) == 0 {
-		t.Errorf("the answer has the reporter %q (%v)", a.Reporter, err)
+	oldJoiner.send(&statusMessage{Word: wordReady})
+	var answer admission
+	if err := receiveOrError(oldJoiner.conn, &answer); err != nil || answer.Reporter != "" || len(answer.TokenKeys) == 0 {
+		t.Errorf("got reporter %q (error: %v), want none", answer.Reporter, err)
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The command `risknet decision report` finds the code and the proof of a report by itself. Its
-// flags --code and --tier replace them. Nobody should need them: no other code or proof catches
-// more frauds without stopping more good payments.
+// `risknet decision report` chooses the risk code and the evidence tier of a report automatically,
+// unless --code or --tier override them. No override should catch more frauds without also stopping
+// more good payments.
 func TestReportsWithoutFlagsAreBest(t *testing.T) {
-	w := DefaultWorld()
-	w.Seed, w.Days, w.Customers, w.Terminals = 11, 65, 300, 600
-	payments := w.Generate()
+	world := DefaultWorld()
+	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
+	payments := world.Generate()
 	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
 		o := options()
 		o.customers = 4 * customersOf(payments) / int(o.Institutions)
@@ -36,7 +36,7 @@ func TestReportsWithoutFlagsAreBest(t *testing.T) {
 	var group errgroup.Group
 	group.SetLimit(2)
 	for _, flags := range []struct {
-		code, tier int // -1 leaves out the flag
+		code, tier int // -1 means that the flag is not given
 	}{{99, 2}, {99, -1}, {28, -1}, {-1, 1}, {-1, 2}, {-1, 3}} {
 		group.Go(func() error {
 			withFlags, err := replayReports(func(f *blame.Finding) {

@@ -15,22 +15,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// mistakes simulates reports that name the wrong terminal, and complaints of the wrongly listed
-// merchants. A [play], which is one simulation of all payments, calls its methods report and
-// handlePayment.
-type mistakes struct {
-	wrongReports         uint64 // wrong reports in 1,000
+// mistakeScenario extends a simulation with reports that blame the wrong terminal, and with complaints
+// from the wrongly listed merchants. The simulation calls its methods report and handlePayment.
+type mistakeScenario struct {
+	wrongReportsPerMille uint64
 	doMerchantsComplain  bool   // wrongly listed merchants complain when a customer is stopped
 	hasDishonestAcquirer bool   // one acquirer complains about each listing of its terminals
-	unansweredComplaints uint64 // complaints in 1,000 that the reporter does not answer
-	confirmedListings    uint64 // listings in 1,000 that other reporters confirm
+	unansweredPerMille   uint64 // complaints that the reporter ignores
+	confirmedPerMille    uint64 // listings that other reporters confirm
 
 	reportHonestly   reporter
-	previousTerminal map[uint32]uint32 // the terminal before the customer's last one
+	previousTerminal map[uint32]uint32 // by customer: the terminal used before the last one
 	lastTerminal     map[uint32]uint32
-	wrongListings    map[reportedTerminal]bool           // listings that are wrong
-	listings         map[reportedTerminal]risk.ListingID // all listings
-	openComplaints   []openComplaint                     // sorted by the time of the next step
+	wrongListings    map[reportedTerminal]bool
+	listings         map[reportedTerminal]risk.ListingID
+	openComplaints   []openComplaint // sorted by the time of the next step
 	filedCount       int
 	refusedCount     int
 }
@@ -40,7 +39,6 @@ type reportedTerminal struct {
 	terminal uint32
 }
 
-// openComplaint is an open complaint with its next step and the time of that step.
 type openComplaint struct {
 	reportedTerminal
 	id         risk.ID
@@ -51,91 +49,89 @@ type openComplaint struct {
 const (
 	answerAfter       = 3 * day // until the reporter answers
 	decideAfter       = 7 * day // until the hub decides
-	dishonestAcquirer = 3       // this acquirer has the terminals whose number ends with 3
+	dishonestAcquirer = 3       // owns the terminals whose number ends in 3
 )
 
-// isChosen returns true for perMille of 1,000 values. The result depends only on the value, so it is
-// the same in each run.
-func (w *mistakes) isChosen(perMille, value uint64) bool {
+// isChosen deterministically selects perMille out of every 1,000 values.
+func (s *mistakeScenario) isChosen(perMille, value uint64) bool {
 	return rand.New(rand.NewPCG(value, 1)).Uint64N(1000) < perMille
 }
 
-// report sends the report of an institution that is sometimes wrong. A wrong report names the
-// terminal where the customer paid before.
-func (w *mistakes) report(n *network, m *member, l loss) error {
-	reported, leaf := reportedTerminal{m.reporter, l.Terminal}, n.store.Head().Size
-	previous, isKnown := w.previousTerminal[l.Customer]
+// report reports a fraud. Occasionally it blames the wrong terminal, namely the one that the
+// customer used before.
+func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
+	reported, leaf := reportedTerminal{m.reporter, fraud.Terminal}, n.store.Head().Size
+	previous, isKnown := s.previousTerminal[fraud.Customer]
 	var err error
-	if w.isChosen(w.wrongReports, uint64(l.At)+uint64(l.Customer)) && isKnown && previous != l.Terminal {
+	if s.isChosen(s.wrongReportsPerMille, uint64(fraud.At)+uint64(fraud.Customer)) && isKnown && previous != fraud.Terminal {
 		reported.terminal = previous
-		if _, isListed := w.listings[reported]; !isListed {
-			w.wrongListings[reported] = true
+		if _, isListed := s.listings[reported]; !isListed {
+			s.wrongListings[reported] = true
 		}
-		err = n.publish(m, previous, risk.Item{Code: blame.PlaceCode, Expiry: l.At + 28*day, SourceDate: l.At}, risk.ListingBody{Tier: 2, OccurredFrom: l.At, OccurredTo: l.At})
+		err = n.publish(m, previous, risk.Item{Code: blame.PlaceCode, Expiry: fraud.At + 28*day, SourceDate: fraud.At}, risk.ListingBody{Tier: 2, OccurredFrom: fraud.At, OccurredTo: fraud.At})
 	} else {
-		delete(w.wrongListings, reported)
-		err = w.reportHonestly(n, m, l)
+		delete(s.wrongListings, reported)
+		err = s.reportHonestly(n, m, fraud)
 	}
-	if err = w.countRefusal(err); err != nil || n.store.Head().Size == leaf {
+	if err = s.countRefusal(err); err != nil || n.store.Head().Size == leaf {
 		return err
 	}
-	if _, isListed := w.listings[reported]; !isListed {
-		w.listings[reported] = risk.ListingID{Leaf: leaf}
+	if _, isListed := s.listings[reported]; !isListed {
+		s.listings[reported] = risk.ListingID{Leaf: leaf}
 	}
-	if err := w.confirm(n, m, reported.terminal); err != nil {
+	if err := s.confirm(n, m, reported.terminal); err != nil {
 		return err
 	}
-	if w.hasDishonestAcquirer && reported.terminal%10 == dishonestAcquirer && m != n.members[dishonestAcquirer] {
-		return w.fileComplaint(n, reported)
+	if s.hasDishonestAcquirer && reported.terminal%10 == dishonestAcquirer && m != n.members[dishonestAcquirer] {
+		return s.fileComplaint(n, reported)
 	}
 	return nil
 }
 
-// confirm sends the findings of a member that reports a terminal. They confirm some of the other
-// members' listings of that terminal.
-func (w *mistakes) confirm(n *network, m *member, terminal uint32) error {
+// confirm makes member m confirm some of the other members' listings of a terminal.
+func (s *mistakeScenario) confirm(n *network, m *member, terminal uint32) error {
 	p := &risk.Findings{}
 	for i := range uint32(len(n.members)) {
-		id, isListed := w.listings[reportedTerminal{n.members[i].reporter, terminal}]
-		if isListed && n.members[i] != m && w.isChosen(w.confirmedListings, id.Leaf) {
+		id, isListed := s.listings[reportedTerminal{n.members[i].reporter, terminal}]
+		if isListed && n.members[i] != m && s.isChosen(s.confirmedPerMille, id.Leaf) {
 			p.List = append(p.List, risk.Finding{Target: id, Result: risk.FoundRight})
 		}
 	}
 	if len(p.List) == 0 {
 		return nil
 	}
-	return w.countRefusal(n.send(m, p, nil, nil))
+	return s.countRefusal(n.send(m, p, nil, nil))
 }
 
-// countRefusal counts refusals instead of returning them, because they are expected here.
-func (w *mistakes) countRefusal(err error) error {
+// countRefusal counts and swallows refusals, which are expected here.
+func (s *mistakeScenario) countRefusal(err error) error {
 	if _, isRefused := errors.AsType[*risk.Error](err); isRefused {
-		w.refusedCount++
+		s.refusedCount++
 		return nil
 	}
 	return err
 }
 
-// handlePayment runs at each payment. It carries out the next steps of complaints that are due. If a good
-// payment is stopped because of a wrong listing, the merchant complains.
-func (w *mistakes) handlePayment(n *network, p *Payment, v *risk.Verdict) error {
-	for len(w.openComplaints) > 0 && w.openComplaints[0].nextStepAt <= n.now {
-		complaint := w.openComplaints[0]
-		w.openComplaints = w.openComplaints[1:]
-		if err := w.answerComplaint(n, complaint); err != nil {
+// handlePayment is called for each payment. It first performs the complaint steps that are due.
+// Then, if a wrong listing stopped a good payment, it makes the merchant complain.
+func (s *mistakeScenario) handlePayment(n *network, p *Payment, verdict *risk.Verdict) error {
+	for len(s.openComplaints) > 0 && s.openComplaints[0].nextStepAt <= n.now {
+		complaint := s.openComplaints[0]
+		s.openComplaints = s.openComplaints[1:]
+		if err := s.answerComplaint(n, complaint); err != nil {
 			return err
 		}
 	}
-	if w.lastTerminal[p.Customer] != p.Terminal {
-		w.previousTerminal[p.Customer], w.lastTerminal[p.Customer] = w.lastTerminal[p.Customer], p.Terminal
+	if s.lastTerminal[p.Customer] != p.Terminal {
+		s.previousTerminal[p.Customer], s.lastTerminal[p.Customer] = s.lastTerminal[p.Customer], p.Terminal
 	}
-	if !w.doMerchantsComplain || v.Advice <= risk.Observe || p.Fraud {
+	if !s.doMerchantsComplain || verdict.Advice <= risk.Observe || p.Fraud {
 		return nil
 	}
-	for i := range v.Reasons {
-		if reported := (reportedTerminal{v.Reasons[i].Reporter, p.Terminal}); w.wrongListings[reported] {
-			w.listings[reported] = v.Reasons[i].Listing
-			if err := w.fileComplaint(n, reported); err != nil {
+	for i := range verdict.Reasons {
+		if reported := (reportedTerminal{verdict.Reasons[i].Reporter, p.Terminal}); s.wrongListings[reported] {
+			s.listings[reported] = verdict.Reasons[i].Listing
+			if err := s.fileComplaint(n, reported); err != nil {
 				return err
 			}
 		}
@@ -143,33 +139,33 @@ func (w *mistakes) handlePayment(n *network, p *Payment, v *risk.Verdict) error 
 	return nil
 }
 
-// fileComplaint opens a complaint through the hub, which may open any number of them.
-func (w *mistakes) fileComplaint(n *network, reported reportedTerminal) error {
-	if slices.ContainsFunc(w.openComplaints, func(complaint openComplaint) bool { return complaint.reportedTerminal == reported }) {
+// fileComplaint files a complaint as the hub, which has no limit on complaints.
+func (s *mistakeScenario) fileComplaint(n *network, reported reportedTerminal) error {
+	if slices.ContainsFunc(s.openComplaints, func(complaint openComplaint) bool { return complaint.reportedTerminal == reported }) {
 		return nil
 	}
-	w.filedCount++
+	s.filedCount++
 	id := risk.ID{1}
-	binary.BigEndian.PutUint64(id[8:], uint64(w.filedCount))
-	words := risk.Body{Data: []byte{}}
-	refusedBefore := w.refusedCount
-	err := w.countRefusal(n.send(&n.hub, &risk.Complain{Filings: []risk.Filing{{Listing: w.listings[reported], Complaint: id, Ground: risk.WrongFacts}}},
-		[]risk.Item{{Op: risk.ItemWords, Commitment: words.Commit()}}, []risk.Body{words}))
-	if err != nil || w.refusedCount > refusedBefore || w.isChosen(w.unansweredComplaints, uint64(w.filedCount)) {
+	binary.BigEndian.PutUint64(id[8:], uint64(s.filedCount))
+	emptyBody := risk.Body{Data: []byte{}}
+	refusedBefore := s.refusedCount
+	err := s.countRefusal(n.send(&n.hub, &risk.Complain{Filings: []risk.Filing{{Listing: s.listings[reported], Complaint: id, Ground: risk.WrongFacts}}},
+		[]risk.Item{{Op: risk.ItemWords, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
+	if err != nil || s.refusedCount > refusedBefore || s.isChosen(s.unansweredPerMille, uint64(s.filedCount)) {
 		return err
 	}
-	w.scheduleStep(openComplaint{reported, id, n.now + answerAfter, risk.Confirm})
+	s.scheduleStep(openComplaint{reported, id, n.now + answerAfter, risk.Confirm})
 	return nil
 }
 
-func (w *mistakes) scheduleStep(complaint openComplaint) {
-	i, _ := slices.BinarySearchFunc(w.openComplaints, complaint, func(a, b openComplaint) int { return cmp.Or(cmp.Compare(a.nextStepAt, b.nextStepAt), -1) })
-	w.openComplaints = slices.Insert(w.openComplaints, i, complaint)
+func (s *mistakeScenario) scheduleStep(complaint openComplaint) {
+	i, _ := slices.BinarySearchFunc(s.openComplaints, complaint, func(a, b openComplaint) int { return cmp.Or(cmp.Compare(a.nextStepAt, b.nextStepAt), -1) })
+	s.openComplaints = slices.Insert(s.openComplaints, i, complaint)
 }
 
-// answerComplaint sends the reporter's answer to a complaint, and later the hub's decision. Both know
-// whether the listing is wrong.
-func (w *mistakes) answerComplaint(n *network, complaint openComplaint) error {
+// answerComplaint sends the next step of a complaint: the reporter's answer or the hub's decision.
+// Both always judge the listing correctly.
+func (s *mistakeScenario) answerComplaint(n *network, complaint openComplaint) error {
 	a, institution := risk.ComplaintAnswer{Complaint: complaint.id, Act: complaint.nextAct}, &n.hub
 	if complaint.nextAct == risk.Confirm {
 		for _, m := range n.members {
@@ -177,39 +173,39 @@ func (w *mistakes) answerComplaint(n *network, complaint openComplaint) error {
 				institution = m
 			}
 		}
-		if a.Basis = risk.FactsChecked; w.wrongListings[complaint.reportedTerminal] {
+		if a.Basis = risk.FactsChecked; s.wrongListings[complaint.reportedTerminal] {
 			a.Act, a.Basis = risk.Concede, 0
 		}
 	}
-	words := risk.Body{Data: []byte{}}
-	err := w.countRefusal(n.send(institution, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{a}},
-		[]risk.Item{{Op: risk.ItemWords, Commitment: words.Commit()}}, []risk.Body{words}))
+	emptyBody := risk.Body{Data: []byte{}}
+	err := s.countRefusal(n.send(institution, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{a}},
+		[]risk.Item{{Op: risk.ItemWords, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
 	if err == nil && a.Act == risk.Confirm {
-		w.scheduleStep(openComplaint{complaint.reportedTerminal, complaint.id, n.now + decideAfter, risk.Uphold})
+		s.scheduleStep(openComplaint{complaint.reportedTerminal, complaint.id, n.now + decideAfter, risk.Uphold})
 	}
 	return err
 }
 
-func (w mistakes) simulate(t *testing.T, payments []Payment) *Tally {
+func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	t.Helper()
-	w.previousTerminal, w.lastTerminal, w.wrongListings = map[uint32]uint32{}, map[uint32]uint32{}, map[reportedTerminal]bool{}
-	w.listings = map[reportedTerminal]risk.ListingID{}
+	s.previousTerminal, s.lastTerminal, s.wrongListings = map[uint32]uint32{}, map[uint32]uint32{}, map[reportedTerminal]bool{}
+	s.listings = map[reportedTerminal]risk.ListingID{}
 	o := options()
 	o.customers = 4 * customersOf(payments) / int(o.Institutions)
 	simulation, err := newPlay(&o, Default)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.reportHonestly, simulation.reports, simulation.watch = simulation.reports, w.report, w.handlePayment
+	s.reportHonestly, simulation.reports, simulation.watch = simulation.reports, s.report, s.handlePayment
 	if err := simulation.run(context.Background(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}); err != nil {
 		t.Fatal(err)
 	}
 	return simulation.tallies[Default]
 }
 
-// In most rows, 5% of the reports name a good terminal. They have the evidence of an inquiry, so a
-// single report is enough to make its customers verify payments. RISKNET_REPLAY_SEEDS is the number
-// of simulated worlds whose results are added up.
+// In most scenarios, 5% of the reports blame an innocent terminal. Their evidence tier is high
+// enough for a single report to make its customers verify their payments. Set RISKNET_REPLAY_SEEDS
+// to sum the results over several simulations.
 func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 	seeds := 1
 	if text := os.Getenv("RISKNET_REPLAY_SEEDS"); text != "" {
@@ -220,15 +216,15 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 	}
 	rows := []struct {
 		name            string
-		world           mistakes
+		world           mistakeScenario
 		caught, stopped int
 	}{
 		{name: "no report is wrong"},
-		{name: "5% of the reports are wrong", world: mistakes{wrongReports: 50, confirmedListings: 200}},
-		{name: "wrongly listed merchants complain", world: mistakes{wrongReports: 50, doMerchantsComplain: true, unansweredComplaints: 100, confirmedListings: 200}},
-		{name: "an acquirer also complains about all listings of its merchants", world: mistakes{wrongReports: 50, doMerchantsComplain: true, unansweredComplaints: 100, confirmedListings: 200, hasDishonestAcquirer: true}},
-		{name: "reporters leave 3 of 10 complaints unanswered", world: mistakes{wrongReports: 50, doMerchantsComplain: true, unansweredComplaints: 300, confirmedListings: 200, hasDishonestAcquirer: true}},
-		{name: "no institution confirms reports", world: mistakes{wrongReports: 50, doMerchantsComplain: true, unansweredComplaints: 100}},
+		{name: "5% of the reports are wrong", world: mistakeScenario{wrongReportsPerMille: 50, confirmedPerMille: 200}},
+		{name: "wrongly listed merchants complain", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200}},
+		{name: "an acquirer also complains about all listings of its merchants", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100, confirmedPerMille: 200, hasDishonestAcquirer: true}},
+		{name: "reporters leave 3 of 10 complaints unanswered", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 300, confirmedPerMille: 200, hasDishonestAcquirer: true}},
+		{name: "no institution confirms reports", world: mistakeScenario{wrongReportsPerMille: 50, doMerchantsComplain: true, unansweredPerMille: 100}},
 	}
 	for seed := range seeds {
 		world := DefaultWorld()
@@ -244,7 +240,7 @@ func TestComplaintsReduceHarmOfWrongReports(t *testing.T) {
 		t.Logf("| %s | %d | %d |", row.name, row.caught, row.stopped)
 	}
 	withoutErrors, withoutComplaints := rows[0], rows[1]
-	for i, maxLostPercent := range map[int]int{2: 2, 3: 5, 4: 5} { // percentage of frauds that may be missed in exchange
+	for i, maxLostPercent := range map[int]int{2: 2, 3: 5, 4: 5} { // row -> percentage of caught frauds that may be lost
 		row := rows[i]
 		if 2*(row.stopped-withoutErrors.stopped) > withoutComplaints.stopped-withoutErrors.stopped || 100*row.caught < (100-maxLostPercent)*withoutErrors.caught {
 			t.Errorf("%s: %d frauds are caught, and %d good payments stopped; without complaints %d and %d, and without wrong reports %d and %d",

@@ -10,38 +10,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// stoppedAtPlace is a payment that was stopped because institutions had reported its terminal as a
-// place where stolen cards are used.
+// stoppedAtPlace is a payment that was stopped because its terminal was reported as a place where
+// stolen cards are used.
 type stoppedAtPlace struct {
-	blame.StoppedPayment // without its end
-	fraud                bool
-	known                int64 // when the institution learns how the payment has ended
+	blame.StoppedPayment // End is not set
+	isFraud              bool
+	outcomeKnownAt       int64 // when the institution learns the outcome
 }
 
-// setRest puts a policy in force under which a case rests, which means that its listings stop no
-// payments, once so many institutions have found the reported place clean.
-func (n *network) setRest(institutions uint16) error {
+// setRestThreshold sets how many institutions must find a reported place clean before its listings
+// are put to rest. Listings at rest do not stop payments.
+func (n *network) setRestThreshold(institutions uint16) error {
 	policy := *risk.PolicyOf(risk.ProtocolVersion)
 	policy.Version, policy.Rest = 1, institutions
 	return n.send(&n.hub, &risk.SetPolicy{Policy: policy}, nil, nil)
 }
 
-// recordStopped records a payment if reports about its terminal have stopped it.
-func (d *desk) recordStopped(m *member, p *Payment, v *risk.Verdict, known int64) {
-	atPlace := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool {
+// recordStopped records a payment if reports about its terminal stopped it.
+func (d *desk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
+	isStoppedForPlace := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
 	})
-	if !atPlace {
+	if !isStoppedForPlace {
 		return
 	}
 	habit := &m.query.Facts().ByRole[risk.RolePayer].Moves
 	place := reportedPlace{m.reporter, p.Terminal}
-	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{fraud: p.Fraud, known: known, StoppedPayment: blame.StoppedPayment{
+	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
 		At: p.At, Payer: strconv.Itoa(int(p.Customer)), Usual: blame.IsUsualAmount(habit.Payments, habit.Mean, p.Amount)}})
 }
 
-// reportCleanPlaces reports which places are clean again, like institutions that run `risknet
-// decision rest` every night.
+// reportCleanPlaces reports the places that are clean again. It simulates institutions that run
+// `risknet decision rest` every night.
 func (d *desk) reportCleanPlaces(n *network) error {
 	byReporter := func(a, b reportedPlace) int {
 		return cmp.Or(slices.Compare(a.by[:], b.by[:]), cmp.Compare(a.terminal, b.terminal))
@@ -56,11 +56,11 @@ func (d *desk) reportCleanPlaces(n *network) error {
 			delete(d.stopped, place)
 			continue
 		}
-		newest := int64(0)
+		lastFraudAt := int64(0)
 		for _, l := range listings {
-			newest = max(newest, l.LastFraud())
+			lastFraudAt = max(lastFraudAt, l.LastFraud())
 		}
-		if !blame.IsClean(d.paymentsAt(place, n.now), newest) {
+		if !blame.IsClean(d.paymentsAt(place, n.now), lastFraudAt) {
 			continue
 		}
 		for _, l := range listings {
@@ -69,15 +69,15 @@ func (d *desk) reportCleanPlaces(n *network) error {
 			}
 		}
 	}
-	members := n.inOrder()
+	members := n.sortedMembers()
 	for _, m := range members[:d.liars] {
 		if err := d.reportAllClean(n, m, findings); err != nil {
 			return err
 		}
 	}
 	for _, m := range members {
-		for part := range slices.Chunk(findings[m.reporter], risk.MaxItems) {
-			if err := n.send(m, &risk.Findings{List: part}, nil, nil); err != nil {
+		for batch := range slices.Chunk(findings[m.reporter], risk.MaxItems) {
+			if err := n.send(m, &risk.Findings{List: batch}, nil, nil); err != nil {
 				return err
 			}
 		}
@@ -85,8 +85,8 @@ func (d *desk) reportCleanPlaces(n *network) error {
 	return nil
 }
 
-// reportAllClean replaces the findings of an institution by false ones, which say that every place
-// is clean.
+// reportAllClean simulates a lying institution. It replaces m's findings with the claim that every
+// place is clean.
 func (d *desk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
 	terminals := map[uint32]bool{}
 	for place, f := range d.reported {
@@ -107,31 +107,31 @@ func (d *desk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk
 	return nil
 }
 
-// placeListings returns the listings in force that say that stolen cards are used at a terminal.
+// placeListings returns the active listings that report the use of stolen cards at a terminal.
 func (n *network) placeListings(terminal uint32) ([]*risk.Standing, error) {
-	asked, err := n.token(risk.KindTerminal, terminal)
+	lookup, err := n.token(risk.KindTerminal, terminal)
 	if err != nil {
 		return nil, err
 	}
-	all, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, asked.Token)
+	listings, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, lookup.Token)
 	var places []*risk.Standing
-	for i := range all {
-		if s := &all[i]; s.Listing.Item.Code == blame.PlaceCode && s.ActiveAt(n.now) {
+	for i := range listings {
+		if s := &listings[i]; s.Listing.Item.Code == blame.PlaceCode && s.ActiveAt(n.now) {
 			places = append(places, s)
 		}
 	}
 	return places, err
 }
 
-// paymentsAt returns the stopped payments of an institution's customers at a place. A payment has
-// an end only if the institution knows it at the time now.
+// paymentsAt returns one institution's stopped payments at a place. End is set only for outcomes
+// that the institution knows by now.
 func (d *desk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
 	for _, s := range d.stopped[place] {
 		p := s.StoppedPayment
 		switch {
-		case s.known > now:
-		case s.fraud:
+		case s.outcomeKnownAt > now:
+		case s.isFraud:
 			p.End = blame.EndedAsFraud
 		default:
 			p.End = blame.EndedWell
@@ -141,8 +141,8 @@ func (d *desk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment
 	return payments
 }
 
-// inOrder returns the members in the order of their institutions.
-func (n *network) inOrder() (members []*member) {
+// sortedMembers returns the members, ordered by institution number.
+func (n *network) sortedMembers() (members []*member) {
 	for _, i := range slices.Sorted(maps.Keys(n.members)) {
 		members = append(members, n.members[i])
 	}

@@ -169,7 +169,7 @@ func (pl *play) run(ctx context.Context, payments []Payment, institutions []uint
 		return err
 	}
 	if pl.desk != nil && pl.options.Rest != 0 {
-		if err := n.setRest(pl.options.Rest); err != nil {
+		if err := n.setRestThreshold(pl.options.Rest); err != nil {
 			return errors.Join(err, n.close())
 		}
 	}
