@@ -1,5 +1,5 @@
-// Command openapi is a plugin of protoc: it writes an OpenAPI 3.1 description of the unary
-// methods that a node answers as JSON over HTTP; see package node/connect.
+// Command openapi is a protoc plugin. It writes an OpenAPI 3.1 description of the unary methods
+// that a node serves as JSON over HTTP; see package node/connect.
 package main
 
 import (
@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// services are the services that the description has, because customers use them.
+// services lists the public services, which the description covers.
 var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Figures", "Holds", "Warnings", "Partners", "Cluster"}
 
 type object = map[string]any
@@ -55,10 +55,10 @@ func (d *description) addService(service *protogen.Service) {
 				continue
 			}
 			d.paths["/"+string(service.Desc.FullName())+"/"+string(method.Desc.Name())] = object{"post": object{
-				"operationId": string(service.Desc.Name() + "_" + method.Desc.Name()), "tags": []string{name}, "description": textOf(method.Comments.Leading),
-				"requestBody": object{"required": true, "content": contentOf(d.request(method.Input))},
-				"responses": object{"200": object{"description": "the answer", "content": contentOf(d.message(method.Output))},
-					"default": object{"description": "an error", "content": contentOf(object{"$ref": schemaPath + "Error"})}},
+				"operationId": string(service.Desc.Name() + "_" + method.Desc.Name()), "tags": []string{name}, "description": commentText(method.Comments.Leading),
+				"requestBody": object{"required": true, "content": jsonContent(d.requestSchema(method.Input))},
+				"responses": object{"200": object{"description": "the answer", "content": jsonContent(d.messageSchema(method.Output))},
+					"default": object{"description": "an error", "content": jsonContent(object{"$ref": schemaPath + "Error"})}},
 			}}
 		}
 	}
@@ -66,59 +66,58 @@ func (d *description) addService(service *protogen.Service) {
 
 const schemaPath = "#/components/schemas/"
 
-func contentOf(schema object) object {
+func jsonContent(schema object) object {
 	return object{"application/json": object{"schema": schema}}
 }
 
-// request returns a reference to the schema of a request. The schema permits no other fields,
-// because a node refuses them.
-func (d *description) request(m *protogen.Message) object {
-	reference := d.message(m)
+// requestSchema is like messageSchema, but forbids unknown fields, because a node refuses them in
+// requests.
+func (d *description) requestSchema(m *protogen.Message) object {
+	reference := d.messageSchema(m)
 	schema := d.schemas[string(m.Desc.Name())].(object)
-	if _, known := schema["additionalProperties"]; !known {
+	if _, exists := schema["additionalProperties"]; !exists {
 		schema["additionalProperties"] = false
 		for _, field := range m.Fields {
 			if field.Message != nil {
-				d.request(field.Message)
+				d.requestSchema(field.Message)
 			}
 		}
 	}
 	return reference
 }
 
-// message returns a reference to the schema of a message. It adds the schema if the description
-// lacks it.
-func (d *description) message(m *protogen.Message) object {
+// messageSchema returns a reference to the schema of a message, adding the schema on first use.
+func (d *description) messageSchema(m *protogen.Message) object {
 	name := string(m.Desc.Name())
-	if _, known := d.schemas[name]; !known {
+	if _, exists := d.schemas[name]; !exists {
 		properties := object{}
 		schema := object{"type": "object", "properties": properties}
-		if text := textOf(m.Comments.Leading); text != "" {
+		if text := commentText(m.Comments.Leading); text != "" {
 			schema["description"] = text
 		}
-		d.schemas[name] = schema // before its fields, because they can have the same type
+		d.schemas[name] = schema // register first, because messages can be recursive
 		for _, field := range m.Fields {
-			properties[field.Desc.JSONName()] = d.field(field)
+			properties[field.Desc.JSONName()] = d.fieldSchema(field)
 		}
 	}
 	return object{"$ref": schemaPath + name}
 }
 
-func (d *description) field(f *protogen.Field) object {
-	schema := d.value(f)
+func (d *description) fieldSchema(f *protogen.Field) object {
+	schema := d.valueSchema(f)
 	if f.Desc.IsList() {
 		schema = object{"type": "array", "items": schema}
 	}
-	if text := textOf(f.Comments.Leading); text != "" {
+	if text := commentText(f.Comments.Leading); text != "" {
 		schema["description"] = text
 	}
 	return schema
 }
 
-func (d *description) value(f *protogen.Field) object {
+func (d *description) valueSchema(f *protogen.Field) object {
 	switch f.Desc.Kind() {
 	case protoreflect.MessageKind:
-		return d.message(f.Message)
+		return d.messageSchema(f.Message)
 	case protoreflect.BoolKind:
 		return object{"type": "boolean"}
 	case protoreflect.StringKind:
@@ -144,8 +143,8 @@ func errorSchema() object {
 		}, "required": []string{"code"}}
 }
 
-// textOf joins the lines of a comment.
-func textOf(c protogen.Comments) string {
+// commentText joins the lines of a comment.
+func commentText(c protogen.Comments) string {
 	var lines []string
 	for line := range strings.Lines(string(c)) {
 		lines = append(lines, strings.TrimSpace(line))

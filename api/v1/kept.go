@@ -1,18 +1,18 @@
 package apiv1
 
-// KeptSince returns a text that says how far back the stored answers go. It is about the answers that
-// the request selects. Answers with the advice "allow" are often removed earlier than the others,
-// because there are so many. The text is empty if no answers were removed.
+// KeptSince describes how far back the stored decisions that match the request go. Decisions with
+// the advice "allow" are so numerous that they are often removed earlier than the others. The
+// result is empty if nothing was removed.
 func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) string {
-	allowed, advised := x.AllowedFromMs, x.AdvisedFromMs
+	allowFromMs, othersFromMs := x.AllowedFromMs, x.AdvisedFromMs
 	switch {
-	case allowed > 0 && advised > 0:
-		return "answers of allow are kept since " + formatTime(allowed) + ", all others since " + formatTime(advised)
-	case allowed > 0:
-		return "answers of allow are kept since " + formatTime(allowed) + "; all others are still there"
-	case advised > 0:
-		return "answers above allow are kept since " + formatTime(advised)
-	case x.KeptFromMs > 0: // only nodes of an earlier release have answered
+	case allowFromMs > 0 && othersFromMs > 0:
+		return "answers of allow are kept since " + formatTime(allowFromMs) + ", all others since " + formatTime(othersFromMs)
+	case allowFromMs > 0:
+		return "answers of allow are kept since " + formatTime(allowFromMs) + "; all others are still there"
+	case othersFromMs > 0:
+		return "answers above allow are kept since " + formatTime(othersFromMs)
+	case x.KeptFromMs > 0: // only nodes of an earlier release responded
 		return "answers are kept since " + formatTime(x.KeptFromMs)
 	}
 	return ""

@@ -8,15 +8,15 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// A program that uses this package can have a v1/common.proto of its own. If this package
-// registered a file with the same name, the program would end at its start.
-func TestTheNamesOfOtherProgramsFilesAreFree(t *testing.T) {
-	for old, file := range map[string]protoreflect.FileDescriptor{"v1/check.proto": File_v1_check_proto, "v1/common.proto": File_v1_common_proto, "v1/network.proto": File_v1_network_proto} {
-		if _, err := protoregistry.GlobalFiles.FindFileByPath(old); !errors.Is(err, protoregistry.NotFound) {
-			t.Errorf("%s is taken: %v", old, err)
+// A program that imports this package may have its own v1/common.proto. If this package registered
+// the same file name, that program would panic at startup.
+func TestProtoFileNamesDoNotCollide(t *testing.T) {
+	for genericPath, file := range map[string]protoreflect.FileDescriptor{"v1/check.proto": File_v1_check_proto, "v1/common.proto": File_v1_common_proto, "v1/network.proto": File_v1_network_proto} {
+		if _, err := protoregistry.GlobalFiles.FindFileByPath(genericPath); !errors.Is(err, protoregistry.NotFound) {
+			t.Errorf("%s is registered by this package: %v", genericPath, err)
 		}
-		if file == nil || file.Path() != "risknet/"+old {
-			t.Errorf("the descriptor of %s is %v", old, file)
+		if file == nil || file.Path() != "risknet/"+genericPath {
+			t.Errorf("the descriptor of %s is %v", genericPath, file)
 		}
 	}
 }

@@ -2,21 +2,19 @@ package apiv1
 
 import "slices"
 
-// EndsAuthorization reports whether a result is the end of a payment's authorization. All other
-// results are findings that were made later. A payment can have one of each, and neither replaces
-// the other.
+// EndsAuthorization reports whether result is the outcome of a payment's authorization. All other
+// results are later findings, such as a chargeback. A payment can have one outcome of each kind.
 func EndsAuthorization(result string) bool { return result == "approved" || result == "declined" }
 
-// Authorized returns the end of the authorization: approved or declined. It is nil if nobody has
-// reported it.
+// Authorized returns the outcome of the authorization (approved or declined), or nil if none was
+// reported.
 func (x *Decision) Authorized() *PaymentOutcome { return x.lastOutcome(true) }
 
-// Found returns the last finding about the payment: charged_back, confirmed_fraud or
-// confirmed_good. It is nil if there is none.
+// Found returns the latest finding about the payment (charged_back, confirmed_fraud or
+// confirmed_good), or nil.
 func (x *Decision) Found() *PaymentOutcome { return x.lastOutcome(false) }
 
-// HasOutcome reports whether a result is the end of the payment's authorization, or the last
-// finding about the payment.
+// HasOutcome reports whether result is the payment's authorization outcome or its latest finding.
 func (x *Decision) HasOutcome(result string) bool {
 	return result != "" && (x.Authorized().GetResult() == result || x.Found().GetResult() == result)
 }

@@ -5,19 +5,18 @@ import (
 	"slices"
 )
 
-// partyKinds are the kinds of identifiers by which payers and payees are compared, the most
-// reliable first. Only the first kind that both payments have is compared. For example, a payer who
-// tries another card still has the same phone. IP addresses and devices are not compared, because
-// they can change during a payment.
+// partyKinds are the kinds of identifiers used to compare payers and payees, most reliable first.
+// Only the first kind present in both payments is compared, because a payer who tries another card
+// still has the same phone. IP addresses and devices are left out, because they can change during a
+// payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 
-// OtherPayment reports whether two answers with the same payment number are about different
-// payments. This is so if they name different payers or payees. If only the amounts differ, they
-// are about the same payment.
+// OtherPayment reports whether two decisions with the same transaction id concern different
+// payments, meaning that the payer or the payee differs. Amounts are not compared.
 func (x *Decision) OtherPayment(other *Decision) bool {
 	for _, role := range []string{"payer", "payee", ""} {
 		for _, kind := range partyKinds {
-			same, comparable := sameTokens(x.tokensOf(role, kind), other.tokensOf(role, kind))
+			same, comparable := sameTokens(x.subjectTokens(role, kind), other.subjectTokens(role, kind))
 			if comparable && !same {
 				return true
 			}
@@ -29,10 +28,10 @@ func (x *Decision) OtherPayment(other *Decision) bool {
 	return false
 }
 
-// OnePayment reports whether all answers about a payment number can be about one payment.
-func OnePayment(answers []*Decision) bool {
-	var distinct []*Decision // one answer for each set of subjects
-	for _, d := range answers {
+// OnePayment reports whether decisions with the same transaction id can all concern one payment.
+func OnePayment(decisions []*Decision) bool {
+	var distinct []*Decision // one decision for each set of subjects
+	for _, d := range decisions {
 		if slices.ContainsFunc(distinct, func(o *Decision) bool { return sameSubjects(d.Subjects, o.Subjects) }) {
 			continue
 		}
@@ -44,20 +43,20 @@ func OnePayment(answers []*Decision) bool {
 	return true
 }
 
-// SamePayment returns the answers that are about the same payment as x. All given answers have the
-// same payment number. If several payments share it, answers without a payer and payee are left
-// out.
-func (x *Decision) SamePayment(answers []*Decision) (same []*Decision) {
-	if OnePayment(answers) {
-		return answers
+// SamePayment returns the decisions that concern the same payment as x. All decisions must have the
+// same transaction id. If several payments share that id, decisions that cannot be attributed to
+// one of them are omitted.
+func (x *Decision) SamePayment(decisions []*Decision) (same []*Decision) {
+	if OnePayment(decisions) {
+		return decisions
 	}
 	var others []*Decision
-	for _, d := range answers {
+	for _, d := range decisions {
 		if x.OtherPayment(d) {
 			others = append(others, d)
 		}
 	}
-	for _, d := range answers {
+	for _, d := range decisions {
 		if d.Id == x.Id || !x.OtherPayment(d) && slices.ContainsFunc(others, d.OtherPayment) {
 			same = append(same, d)
 		}
@@ -65,9 +64,9 @@ func (x *Decision) SamePayment(answers []*Decision) (same []*Decision) {
 	return same
 }
 
-// Names reports whether a payment has a subject, and whether it has another subject of the same
-// kind in the same role. Both results are false if it has no such subject, or if the tokens were
-// made with different keys. A subject without a role can have any role.
+// Names looks for subject in the payment. named reports that the payment contains it. another
+// reports that the payment instead has a different party of the same kind and role. Both are false
+// if no comparable subject exists. A subject without a role matches any role.
 func (x *Decision) Names(subject *Subject) (named, another bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {
@@ -79,42 +78,42 @@ func (x *Decision) Names(subject *Subject) (named, another bool) {
 	return named, another && !named && slices.Contains(partyKinds, subject.Kind)
 }
 
-// sameRole reports whether two roles can be the same. It is not known whether a subject with the
-// role other, or without a role, pays or is paid.
+// sameRole reports whether two roles are compatible. The empty role and "other" can be either payer
+// or payee.
 func sameRole(a, b string) bool {
-	open := func(role string) bool { return role == "" || role == "other" }
-	return a == b || open(a) || open(b)
+	isUnspecified := func(role string) bool { return role == "" || role == "other" }
+	return a == b || isUnspecified(a) || isUnspecified(b)
 }
 
-// tokensOf returns the tokens of the subjects with a role and a kind. A merchant or terminal
+// subjectTokens returns the tokens of the subjects with a role and a kind. A merchant or terminal
 // without a role counts as the payee.
-func (x *Decision) tokensOf(role, kind string) (tokens []*AskedToken) {
+func (x *Decision) subjectTokens(role, kind string) (tokens []*AskedToken) {
 	for _, s := range x.GetSubjects() {
-		in := s.Role
-		if in == "other" {
-			in = ""
+		subjectRole := s.Role
+		if subjectRole == "other" {
+			subjectRole = ""
 		}
-		if in == "" && (kind == "merchant" || kind == "terminal") {
-			in = "payee"
+		if subjectRole == "" && (kind == "merchant" || kind == "terminal") {
+			subjectRole = "payee"
 		}
-		if s.Kind == kind && in == role {
+		if s.Kind == kind && subjectRole == role {
 			tokens = append(tokens, s.Tokens...)
 		}
 	}
 	return tokens
 }
 
-// sameTokens reports whether two subjects have a token in common, and whether their tokens can be
-// compared. They can if both are tokens of whole identifiers, and not of parts such as a domain,
-// and were made with the same key.
+// sameTokens reports whether two subjects share a token (a keyed hash of the identifier), and
+// whether their tokens are comparable at all. Tokens are comparable if they use the same key and
+// stand for whole identifiers rather than parts, such as an e-mail domain.
 func sameTokens(a, b []*AskedToken) (same, comparable bool) {
-	for _, one := range a {
-		for _, other := range b {
-			if one.Kind != "" || other.Kind != "" || one.Epoch != other.Epoch {
+	for _, tokenA := range a {
+		for _, tokenB := range b {
+			if tokenA.Kind != "" || tokenB.Kind != "" || tokenA.Epoch != tokenB.Epoch {
 				continue
 			}
 			comparable = true
-			if bytes.Equal(one.Token, other.Token) {
+			if bytes.Equal(tokenA.Token, tokenB.Token) {
 				return true, true
 			}
 		}

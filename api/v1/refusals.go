@@ -3,18 +3,19 @@ package apiv1
 import "math"
 
 const (
-	// MinKnownEnds is the smallest number of refusals with a known end for which a share of fraud is computed.
+	// MinKnownEnds is the minimum number of refused payments with a known outcome for computing a
+	// fraud rate.
 	MinKnownEnds = 20
-	// maxFew is the largest number of payments that a member reports as "few".
+	// maxFew is the largest count that an institution reports only as "few".
 	maxFew = 19
 )
 
-// Known returns the number of refusals whose end is known.
+// Known returns the number of refused payments that are known to be either fraud or legitimate.
 func (x *Refusals) Known() uint64 { return x.GetFraud().GetPayments() + x.GetGood().GetPayments() }
 
-// FraudPercent returns the share of fraud among the refusals whose end is known, as an interval in percent
-// (Wilson, 95%). Where a member reports "few", both 0 and 19 payments are possible, which makes the interval wider.
-// FraudPercent reports false if fewer than [MinKnownEnds] ends are known.
+// FraudPercent returns the 95% Wilson interval of the fraud rate among refused payments with a
+// known outcome, in percent. Each count reported as "few" can be anything from 0 to 19, which
+// widens the interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
 func (x *Refusals) FraudPercent() (from, to int, ok bool) {
 	if x.Known() < MinKnownEnds {
 		return 0, 0, false
@@ -25,17 +26,17 @@ func (x *Refusals) FraudPercent() (from, to int, ok bool) {
 	return int(math.Floor(100 * low)), int(math.Ceil(100 * high)), true
 }
 
-// IsMostlyWrong reports whether most refusals with a known end were payments of good customers, even if the share of
-// fraud is at the upper end of its interval.
+// IsMostlyWrong reports whether the whole interval of [Refusals.FraudPercent] is below 50%, meaning
+// that most refused payments were legitimate.
 func (x *Refusals) IsMostlyWrong() bool {
 	_, to, ok := x.FraudPercent()
 	return ok && to < 50
 }
 
-// wilson returns the Wilson score interval of a share for a confidence of 95%. The share is hits of hits+others.
-func wilson(hits, others uint64) (low, high float64) {
-	const z = 1.959964 // of the normal distribution, for 95%
-	n := float64(hits + others)
+// wilson returns the 95% Wilson score interval for the proportion hits/(hits+misses).
+func wilson(hits, misses uint64) (low, high float64) {
+	const z = 1.959964 // 97.5th percentile of the normal distribution
+	n := float64(hits + misses)
 	share := float64(hits) / n
 	middle := share + z*z/(2*n)
 	width := z * math.Sqrt(share*(1-share)/n+z*z/(4*n*n))
