@@ -17,11 +17,11 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// imageUser is the id of the user that runs the program in the container and owns the directory for nodes.
+// imageUser is the uid that runs the program in the container and owns the data directory.
 const imageUser = 65532
 
-// image writes a container image as one file, in the layout of the Open Container Initiative.
-func (r *release) image(arch, out string) error {
+// writeImage writes a container image as a tar file in OCI layout.
+func (r *release) writeImage(arch, out string) error {
 	layer, err := r.layer(r.programPath("linux/" + arch))
 	if err != nil {
 		return err
@@ -40,31 +40,31 @@ func (r *release) image(arch, out string) error {
 	if image, err = mutate.AppendLayers(image, layer); err != nil {
 		return err
 	}
-	tag := strings.ReplaceAll(r.version, "+", "_") // tags have no +
+	tag := strings.ReplaceAll(r.version, "+", "_") // image tags cannot contain +
 	dir := filepath.Join(r.workDir, "image-"+arch)
 	target, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err
 	}
 	name := "risknet:" + tag
-	names := map[string]string{"org.opencontainers.image.ref.name": name, "io.containerd.image.name": "docker.io/library/" + name}
-	if err := target.AppendImage(image, layout.WithAnnotations(names)); err != nil {
+	annotations := map[string]string{"org.opencontainers.image.ref.name": name, "io.containerd.image.name": "docker.io/library/" + name}
+	if err := target.AppendImage(image, layout.WithAnnotations(annotations)); err != nil {
 		return err
 	}
-	if err := describeToDocker(target, image, name); err != nil {
+	if err := addDockerManifest(target, image, name); err != nil {
 		return err
 	}
-	entries, err := entriesOf(dir)
+	entries, err := readEntries(dir)
 	if err != nil {
 		return err
 	}
 	return writeFile(filepath.Join(out, "risknet-"+tag+"-"+arch+".oci.tar"), func(file *os.File) error { return writeTar(file, entries) })
 }
 
-// layer returns the only layer of the image. It has the program, its licences, its user, and a
-// directory for the files of a node.
-func (r *release) layer(risknet string) (v1.Layer, error) {
-	binary, err := os.ReadFile(risknet)
+// layer returns the image's only layer, with the program, its licences, its user and a data
+// directory.
+func (r *release) layer(programPath string) (v1.Layer, error) {
+	binary, err := os.ReadFile(programPath)
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +89,8 @@ func (r *release) layer(risknet string) (v1.Layer, error) {
 		tarball.WithMediaType(types.OCILayer))
 }
 
-// describeToDocker adds the file manifest.json, which `docker load` needs before version 25.
-func describeToDocker(target layout.Path, image v1.Image, name string) error {
+// addDockerManifest adds manifest.json, which `docker load` requires before version 25.
+func addDockerManifest(target layout.Path, image v1.Image, name string) error {
 	manifest, err := image.Manifest()
 	if err != nil {
 		return err

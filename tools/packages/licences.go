@@ -13,16 +13,16 @@ import (
 // licenceFile matches the names of files that have to be distributed with the code of a module.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice)([.-].*)?$`)
 
-// licences returns the licence of the project and the licences of all modules that are linked into
-// the program. Most of these licences demand that each copy of the program contains them.
+// licences returns the licences of the project and of all modules linked into the program. Most of
+// them must be included in every copy of the program.
 func (r *release) licences() ([]byte, error) {
-	list := r.command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/risknet")
-	list.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
-	modulesText, err := list.Output()
+	listCmd := r.command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/risknet")
+	listCmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
+	modulesText, err := listCmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
-	root, err := r.command("go", "env", "GOROOT").Output()
+	goRoot, err := r.command("go", "env", "GOROOT").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
@@ -32,7 +32,7 @@ func (r *release) licences() ([]byte, error) {
 	}
 	modules := strings.Split(strings.TrimSpace(string(modulesText)), "\n")
 	slices.Sort(modules)
-	modules = append(slices.Compact(modules), "Go's standard library\t"+strings.TrimSpace(string(root)))
+	modules = append(slices.Compact(modules), "Go's standard library\t"+strings.TrimSpace(string(goRoot)))
 	for _, module := range modules {
 		name, dir, _ := strings.Cut(module, "\t")
 		if name == "" {
@@ -50,7 +50,7 @@ func appendLicences(text *bytes.Buffer, name, dir string) error {
 	if err != nil {
 		return err
 	}
-	modulesText := false
+	hasLicence := false
 	for _, entry := range entries {
 		if entry.IsDir() || !licenceFile.MatchString(entry.Name()) {
 			continue
@@ -60,9 +60,9 @@ func appendLicences(text *bytes.Buffer, name, dir string) error {
 			return err
 		}
 		fmt.Fprintf(text, "==== %s: %s\n\n%s\n\n", name, entry.Name(), bytes.TrimSpace(licence))
-		modulesText = true
+		hasLicence = true
 	}
-	if !modulesText {
+	if !hasLicence {
 		return fmt.Errorf("%s has no licence in %s, so a package must not contain it", name, dir)
 	}
 	return nil

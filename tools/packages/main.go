@@ -1,5 +1,5 @@
 // Command packages builds the packages that people install: a deb, an rpm, a container image and a tarball for each
-// architecture. All of them contain the same program. Except for the image, all contain the same files. The command
+// architecture. All contain the same program, and all but the image contain the same files. The command
 // works in a clone and in an unpacked archive of the source.
 //
 //	go -C tools run ./packages [-out DIR] [-arch amd64,arm64]
@@ -8,7 +8,7 @@
 //
 //	go -C tools run ./packages -tag v1.2.0
 //
-// makes the release of a tag that is checked out: the packages for all architectures, their checksums, and the release
+// builds a release from the checked-out tag: the packages for all architectures, their checksums, and the release
 // notes. With the same tag and the same version of Go, the files are the same on every machine.
 package main
 
@@ -57,8 +57,8 @@ func main() {
 	}
 }
 
-// run writes the packages into a directory. For a tag, it also writes checksums and release notes, and creates the
-// directory only when all files are complete.
+// run writes the packages into the directory out. For a tag, it also writes checksums and release
+// notes, and out appears only when all files are complete.
 func run(ctx context.Context, tag, out string, archs []string) error {
 	source, err := sourceDir()
 	if err != nil {
@@ -94,14 +94,15 @@ func run(ctx context.Context, tag, out string, archs []string) error {
 	return err
 }
 
-// task is a step of the work that takes a while.
+// task is one step of the build.
 type task struct {
 	name string
 	do   func() error
 }
 
-// tasks returns the steps of the build, in stages. All programs are compiled before the first package is written.
-// Otherwise, Go would find a new file in the clone, and mark the next program as modified.
+// tasks returns the steps of the build, grouped into stages. All programs are compiled before any
+// package is written. Otherwise Go would see a new file in the clone and stamp the next program as
+// modified.
 func (r *release) tasks(archs []string, out string) (stages [][]task) {
 	hostPlatform := runtime.GOOS + "/" + runtime.GOARCH
 	platforms := []string{hostPlatform}
@@ -116,11 +117,11 @@ func (r *release) tasks(archs []string, out string) (stages [][]task) {
 	}
 	for _, arch := range archs {
 		for _, format := range []string{"deb", "rpm"} {
-			packages = append(packages, task{format + " for " + arch, func() error { return r.pack(format, arch, out) }})
+			packages = append(packages, task{format + " for " + arch, func() error { return r.writePackage(format, arch, out) }})
 		}
 		packages = append(packages,
-			task{"image for " + arch, func() error { return r.image(arch, out) }},
-			task{"tarball for " + arch, func() error { return r.tarball(arch, out) }})
+			task{"image for " + arch, func() error { return r.writeImage(arch, out) }},
+			task{"tarball for " + arch, func() error { return r.writeTarball(arch, out) }})
 	}
 	stages = [][]task{programs, {{"manual, completion and licences", r.prepare}}, packages}
 	if r.tag != "" {
@@ -129,19 +130,19 @@ func (r *release) tasks(archs []string, out string) (stages [][]task) {
 	return stages
 }
 
-// runTasks runs the tasks of each stage, two at a time, because linking and packing leave a processor idle. It prints
-// each task when it begins.
+// runTasks runs the stages in order. It runs two tasks at a time, because linking and packing use
+// only one core.
 func runTasks(ctx context.Context, stages [][]task) error {
-	began, number, all := time.Now(), atomic.Int32{}, len(slices.Concat(stages...))
+	began, started, total := time.Now(), atomic.Int32{}, len(slices.Concat(stages...))
 	for _, tasks := range stages {
 		group, ctx := errgroup.WithContext(ctx)
 		group.SetLimit(2)
 		for _, task := range tasks {
 			group.Go(func() error {
-				if ctx.Err() != nil { // another task has failed, or somebody has interrupted
+				if ctx.Err() != nil { // another task failed, or the user interrupted
 					return ctx.Err()
 				}
-				fmt.Printf("%4.0fs  %2d of %d  %s\n", time.Since(began).Seconds(), number.Add(1), all, task.name)
+				fmt.Printf("%4.0fs  %2d of %d  %s\n", time.Since(began).Seconds(), started.Add(1), total, task.name)
 				if err := task.do(); err != nil {
 					return fmt.Errorf("%s: %w", task.name, err)
 				}
@@ -156,7 +157,7 @@ func runTasks(ctx context.Context, stages [][]task) error {
 	return nil
 }
 
-// sourceDir returns the root of the repository, which is the directory above the module of this program.
+// sourceDir returns the root of the repository, which is the parent of the tools module.
 func sourceDir() (string, error) {
 	mod, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// checksumFile is the name of the file with the checksums, which sha256sum reads.
+// checksumFile is in the format of sha256sum.
 const checksumFile = "SHA256SUMS"
 
 func writeSums(dir string) error {
@@ -28,20 +28,21 @@ func writeSums(dir string) error {
 	return os.WriteFile(filepath.Join(dir, checksumFile), []byte(text.String()), 0o644)
 }
 
-// fileKinds has the kinds of files in a release, and the systems that they are for.
-var fileKinds = []struct{ ending, system string }{
+// fileKinds lists the file extensions in a release, with their target systems.
+var fileKinds = []struct{ extension, system string }{
 	{".deb", "Debian, Ubuntu and relatives"},
 	{".rpm", "Fedora, RHEL, openEuler and relatives"},
 	{".oci.tar", "containers"},
 	{".tar.gz", "other Linux systems"},
 }
 
-// writeNotes writes the release notes. They have no checksum, because the owner of the repository may edit them.
+// writeNotes writes the release notes. They are not covered by a checksum, because the maintainer
+// may edit them.
 func (r *release) writeNotes(dir string) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\n\n## Files\n\n| for | amd64 and arm64 |\n|---|---|\n", r.linkToTag(r.changes))
 	for _, kind := range fileKinds {
-		files, err := filepath.Glob(filepath.Join(dir, "*"+kind.ending))
+		files, err := filepath.Glob(filepath.Join(dir, "*"+kind.extension))
 		if err != nil {
 			return err
 		}
@@ -65,7 +66,7 @@ const installNotes = `
 
 var linkPattern = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 
-// linkToTag replaces links to files in the repository with links to the same files of the tag, because the notes are
+// linkToTag turns relative links into absolute links to the tagged files, because the notes are
 // read outside the repository.
 func (r *release) linkToTag(text string) string {
 	return linkPattern.ReplaceAllStringFunc(text, func(link string) string {

@@ -12,8 +12,8 @@ import (
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 )
 
-// pack writes a package for the package manager of a distribution.
-func (r *release) pack(format, arch, out string) error {
+// writePackage writes a deb or rpm package.
+func (r *release) writePackage(format, arch, out string) error {
 	contents, err := r.packageContents(format, r.programPath("linux/"+arch))
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (r *release) pack(format, arch, out string) error {
 				PostInstall: filepath.Join(r.source, "tools/packages/files/installed.sh"),
 				PreRemove:   filepath.Join(r.source, "tools/packages/files/removing.sh"),
 			},
-			RPM: nfpm.RPM{BuildHost: "localhost"}, // the default is the name of this machine
+			RPM: nfpm.RPM{BuildHost: "localhost"}, // the default would leak the host name
 		},
 	})
 	packager, err := nfpm.Get(format)
@@ -44,10 +44,10 @@ func (r *release) pack(format, arch, out string) error {
 }
 
 // packageContents writes the files to the working directory, so that the packager can read them.
-func (r *release) packageContents(format, risknet string) (files.Contents, error) {
-	contents := files.Contents{{Source: risknet, Destination: programTarget, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
+func (r *release) packageContents(format, programPath string) (files.Contents, error) {
+	contents := files.Contents{{Source: programPath, Destination: programTarget, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
 	for _, f := range r.files {
-		path := filepath.Join(r.workDir, format+"-"+filepath.Base(risknet), f.path)
+		path := filepath.Join(r.workDir, format+"-"+filepath.Base(programPath), f.path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (r *release) packageContents(format, risknet string) (files.Contents, error
 			kind = files.TypeConfig
 		}
 		destination := f.path
-		if format == "deb" { // Debian has another directory for completions of packages
+		if format == "deb" { // Debian uses a different directory for zsh completions
 			destination = strings.Replace(destination, "/zsh/site-functions/", "/zsh/vendor-completions/", 1)
 		}
 		contents = append(contents, &files.Content{Source: path, Destination: destination, Type: kind, FileInfo: &files.ContentFileInfo{Mode: 0o644}})

@@ -13,14 +13,14 @@ import (
 	"strings"
 )
 
-// release has the data that the packages of all architectures have in common.
+// release holds the data shared by the packages of all architectures.
 type release struct {
 	source    string // the root of the repository
-	tag       string // the released tag; empty if only packages are built
+	tag       string // empty unless this is a tagged release
 	changes   string // the section of CHANGELOG.md for the tag
-	workDir   string // a directory that is removed at the end
-	version   string // v1.2.3, or a version that Go makes from the commit
-	goVersion string // the version of Go
+	workDir   string // temporary directory
+	version   string // v1.2.3, or a pseudo-version
+	goVersion string
 	files     []file // all installed files except the program
 }
 
@@ -36,7 +36,7 @@ const (
 	homepage      = "https://github.com/risknet/risknet"
 )
 
-// versionHint says where to build, so that Go records the version in the program.
+// versionHint is appended to errors about a missing version stamp.
 const versionHint = "build in a clone with git installed, or in an unpacked archive of git archive"
 
 const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to found\na network and add a node. man risknet describes each command.\n"
@@ -44,11 +44,11 @@ const readmeText = "The manual is in /usr/share/risknet/docs. Begin with install
 //go:embed files/risknet@.service
 var systemdUnit string
 
-// prepare runs the program to get its version, its example configuration, its completions and its
-// manual pages.
+// prepare runs the built program to obtain its version, example configuration, shell completions
+// and manual pages.
 func (r *release) prepare() error {
-	risknet := r.programPath(runtime.GOOS + "/" + runtime.GOARCH)
-	output, err := runProgram(risknet, "version", "-o", "json")
+	programPath := r.programPath(runtime.GOOS + "/" + runtime.GOARCH)
+	output, err := runProgram(programPath, "version", "-o", "json")
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *release) prepare() error {
 	case r.tag != "" && r.version != r.tag:
 		return fmt.Errorf("Go records version %s for this commit, and not %s; if the commit has two tags, release the newest", r.version, r.tag)
 	}
-	example, err := runProgram(risknet, "node", "config", "--example")
+	example, err := runProgram(programPath, "node", "config", "--example")
 	if err != nil {
 		return err
 	}
@@ -84,14 +84,14 @@ func (r *release) prepare() error {
 	if err := r.addSharedFiles(); err != nil {
 		return err
 	}
-	if err := r.addCompletions(risknet); err != nil {
+	if err := r.addCompletions(programPath); err != nil {
 		return err
 	}
-	return r.addManPages(risknet)
+	return r.addManPages(programPath)
 }
 
-// sharedFiles are installed below /usr/share/risknet with the same paths as in the repository, so that the links
-// between them work. A package therefore contains the whole manual.
+// sharedFiles are installed under /usr/share/risknet with their repository paths, so that the links
+// between them keep working.
 var sharedFiles = []string{
 	"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.svg",
 	"monitoring/alerts.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
@@ -124,13 +124,13 @@ func unitWithEtcConfig(unit string) string {
 	return strings.NewReplacer("/var/lib/risknet/%i/node.yaml", "/etc/risknet/node.yaml", "risknet node %i", "risknet node").Replace(unit)
 }
 
-func (r *release) addCompletions(risknet string) error {
+func (r *release) addCompletions(programPath string) error {
 	for shell, path := range map[string]string{
 		"bash": "/usr/share/bash-completion/completions/risknet",
 		"fish": "/usr/share/fish/vendor_completions.d/risknet.fish",
 		"zsh":  "/usr/share/zsh/site-functions/_risknet",
 	} {
-		script, err := runProgram(risknet, "completion", shell)
+		script, err := runProgram(programPath, "completion", shell)
 		if err != nil {
 			return err
 		}
@@ -139,12 +139,12 @@ func (r *release) addCompletions(risknet string) error {
 	return nil
 }
 
-func (r *release) addManPages(risknet string) error {
+func (r *release) addManPages(programPath string) error {
 	dir := filepath.Join(r.workDir, "man")
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	if _, err := runProgram(risknet, "man", dir); err != nil {
+	if _, err := runProgram(programPath, "man", dir); err != nil {
 		return err
 	}
 	pages, err := filepath.Glob(filepath.Join(dir, "*.1"))
@@ -157,9 +157,9 @@ func (r *release) addManPages(risknet string) error {
 			return err
 		}
 		var archive bytes.Buffer
-		z := gzip.NewWriter(&archive)
-		_, _ = z.Write(page) // into memory
-		_ = z.Close()
+		gzipWriter := gzip.NewWriter(&archive)
+		_, _ = gzipWriter.Write(page) // writing to a buffer cannot fail
+		_ = gzipWriter.Close()
 		r.files = append(r.files, file{path: "/usr/share/man/man1/" + filepath.Base(path) + ".gz", content: archive.Bytes()})
 	}
 	return nil
@@ -170,8 +170,8 @@ func (r *release) programPath(platform string) string {
 	return filepath.Join(r.workDir, "risknet-"+strings.ReplaceAll(platform, "/", "-"))
 }
 
-// build compiles the program for a platform. The program needs no libraries of the system. It runs
-// on every processor of the architecture, because build ignores the Go settings of this machine.
+// build compiles a static binary for a platform. It targets the baseline CPU of the architecture,
+// whatever the local Go settings are.
 func (r *release) build(platform string) error {
 	system, arch, _ := strings.Cut(platform, "/")
 	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", r.programPath(platform), "./cmd/risknet")
@@ -186,14 +186,14 @@ func (r *release) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// runProgram runs the program and returns its output. It does not pass on the caller's environment,
-// so the caller's profile and language have no effect.
-func runProgram(risknet string, args ...string) ([]byte, error) {
-	cmd := exec.Command(risknet, args...)
+// runProgram runs the built program and returns its output. It uses a clean environment, so that
+// the caller's configuration and language do not affect the output.
+func runProgram(programPath string, args ...string) ([]byte, error) {
+	cmd := exec.Command(programPath, args...)
 	cmd.Env = []string{"SOURCE_DATE_EPOCH=" + os.Getenv("SOURCE_DATE_EPOCH")}
-	printed, err := cmd.Output()
+	output, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("risknet %s: %w", strings.Join(args, " "), err)
 	}
-	return printed, nil
+	return output, nil
 }

@@ -11,22 +11,23 @@ import (
 	"golang.org/x/mod/module"
 )
 
-// checkTag returns the lines of CHANGELOG.md about a tag. It refuses a tag that differs from the files in the clone.
-// It also sets SOURCE_DATE_EPOCH to the time of the commit, so that all files of the release get this time.
+// checkTag verifies that the clone is a clean checkout of the tag, and returns the tag's section of
+// CHANGELOG.md. It also sets SOURCE_DATE_EPOCH to the commit time, which all files of the release
+// then carry.
 func checkTag(source, tag, out string) (string, error) {
 	if err := module.Check("github.com/risknet/risknet", tag); err != nil {
 		return "", fmt.Errorf("tag: Go does not accept %q as a version of this module; use a tag like v1.2.0", tag)
 	}
 	git := func(args ...string) (string, error) {
-		printed, err := exec.Command("git", append([]string{"-C", source}, args...)...).Output()
-		return strings.TrimRight(string(printed), "\n"), err
+		output, err := exec.Command("git", append([]string{"-C", source}, args...)...).Output()
+		return strings.TrimRight(string(output), "\n"), err
 	}
-	changed, err := git("status", "--porcelain")
+	status, err := git("status", "--porcelain")
 	if err != nil {
 		return "", fmt.Errorf("%s is not a clone, and a release can only be made in a clone: git status: %w", source, err)
 	}
-	if changed != "" {
-		files := strings.Split(changed, "\n")
+	if status != "" {
+		files := strings.Split(status, "\n")
 		return "", fmt.Errorf("the clone has files that are not committed (%d, such as %s); commit or remove them, or release from a fresh clone",
 			len(files), strings.TrimSpace(files[0][2:]))
 	}
@@ -38,7 +39,7 @@ func checkTag(source, tag, out string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("git show: %w", err)
 	}
-	checkedOut, seconds, _ := strings.Cut(head, " ")
+	checkedOut, commitTime, _ := strings.Cut(head, " ")
 	if checkedOut != commit {
 		return "", fmt.Errorf("tag: %s is not the commit that is checked out; run git checkout %s first", tag, tag)
 	}
@@ -46,18 +47,18 @@ func checkTag(source, tag, out string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	changes := changesOf(string(changelog), tag)
+	changes := changelogSection(string(changelog), tag)
 	if changes == "" {
 		return "", fmt.Errorf("CHANGELOG.md has no lines under \"## %s\"; write them there, commit, and tag that commit", tag)
 	}
 	if _, err := os.Lstat(out); !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("%s exists already; remove it, or name another directory with -out", out)
 	}
-	return changes, os.Setenv("SOURCE_DATE_EPOCH", seconds)
+	return changes, os.Setenv("SOURCE_DATE_EPOCH", commitTime)
 }
 
-// changesOf returns the section of a changelog whose title begins with the tag.
-func changesOf(changelog, tag string) string {
+// changelogSection returns the section of a changelog whose title begins with the tag.
+func changelogSection(changelog, tag string) string {
 	for _, section := range strings.Split("\n"+changelog, "\n## ")[1:] {
 		title, lines, _ := strings.Cut(section, "\n")
 		if name, _, _ := strings.Cut(title, " "); name == tag {
@@ -67,8 +68,7 @@ func changesOf(changelog, tag string) string {
 	return ""
 }
 
-// writeDirectory creates a directory with the files that fill writes. If fill returns an error, writeDirectory leaves
-// no directory.
+// writeDirectory atomically creates a directory with the files that fill writes.
 func writeDirectory(dir string, fill func(string) error) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
@@ -77,7 +77,7 @@ func writeDirectory(dir string, fill func(string) error) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(unfinished) // has no effect after the directory was renamed
+	defer os.RemoveAll(unfinished) // no effect after the rename
 	if err := fill(unfinished); err != nil {
 		return err
 	}

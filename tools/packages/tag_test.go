@@ -41,45 +41,45 @@ func TestReleaseNeedsCleanCheckoutOfItsTag(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		tag   string
-		spoil func(t *testing.T, dir string, git func(...string))
-		want  string
+		tag    string
+		modify func(t *testing.T, dir string, git func(...string))
+		want   string
 	}{
 		"a tag that can be released": {tag: "v1.2.0"},
 		"a tag without the letter v": {tag: "1.2.0", want: "use a tag like v1.2.0"},
 		"a tag of major version 2":   {tag: "v2.0.0", want: "Go does not accept"},
 		"a missing tag":              {tag: "v1.3.0", want: "this clone has no v1.3.0; set it with git tag"},
 		"an uncommitted file": {tag: "v1.2.0", want: "not committed (1, such as more.go)",
-			spoil: func(t *testing.T, dir string, _ func(...string)) { write(t, filepath.Join(dir, "more.go")) }},
+			modify: func(t *testing.T, dir string, _ func(...string)) { write(t, filepath.Join(dir, "more.go")) }},
 		"another commit": {tag: "v1.2.0", want: "run git checkout v1.2.0 first",
-			spoil: func(_ *testing.T, _ string, git func(...string)) {
+			modify: func(_ *testing.T, _ string, git func(...string)) {
 				git("commit", "--quiet", "--allow-empty", "--message", "two")
 			}},
 		"no section in the changelog": {tag: "v1.2.1", want: `CHANGELOG.md has no lines under "## v1.2.1"`,
-			spoil: func(_ *testing.T, _ string, git func(...string)) { git("tag", "v1.2.1") }},
-		"a directory that is no clone": {tag: "v1.2.0", want: "is not a clone",
-			spoil: func(t *testing.T, dir string, _ func(...string)) {
+			modify: func(_ *testing.T, _ string, git func(...string)) { git("tag", "v1.2.1") }},
+		"a directory that is not a clone": {tag: "v1.2.0", want: "is not a clone",
+			modify: func(t *testing.T, dir string, _ func(...string)) {
 				if err := os.RemoveAll(filepath.Join(dir, ".git")); err != nil {
 					t.Fatal(err)
 				}
 			}},
 		"an output directory that exists": {tag: "v1.2.0", want: "exists already",
-			spoil: func(t *testing.T, dir string, _ func(...string)) { write(t, dir+"-out") }},
+			modify: func(t *testing.T, dir string, _ func(...string)) { write(t, dir+"-out") }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, git := newClone(t)
-			if c.spoil != nil {
-				c.spoil(t, dir, git)
+			if c.modify != nil {
+				c.modify(t, dir, git)
 			}
 			changes, err := checkTag(dir, c.tag, dir+"-out")
 			if c.want == "" {
 				if err != nil || changes != "- Faster." || buildTime().Format(time.RFC3339) != "2027-01-05T10:00:00Z" {
-					t.Errorf("%q, %v, %v", changes, buildTime(), err)
+					t.Errorf("got changes %q, build time %v, error %v", changes, buildTime(), err)
 				}
 				return
 			}
 			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("%v, want %q", err, c.want)
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -94,7 +94,7 @@ func TestFailedReleaseLeavesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	if files, err := os.ReadDir(parent); err != nil || len(files) > 0 {
-		t.Errorf("%v, %v", files, err)
+		t.Errorf("got files %v (error: %v), want none", files, err)
 	}
 }
 

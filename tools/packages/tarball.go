@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// tarball writes an archive for systems without deb and rpm. It has the files of the packages in one directory, with
-// the same paths as below /usr. The program runs from this directory.
-func (r *release) tarball(arch, out string) error {
+// writeTarball writes an archive for systems without deb or rpm. It contains one directory that
+// mirrors /usr, and the program can run from there.
+func (r *release) writeTarball(arch, out string) error {
 	name := "risknet-" + r.version + "-linux-" + arch
 	binary, err := os.ReadFile(r.programPath("linux/" + arch))
 	if err != nil {
@@ -36,7 +36,7 @@ func (r *release) tarball(arch, out string) error {
 	})
 }
 
-// entry is a file or, if its name ends with a slash, a directory of an archive.
+// entry is a file in an archive, or a directory if its name ends with a slash.
 type entry struct {
 	name    string
 	mode    int64
@@ -44,9 +44,9 @@ type entry struct {
 	content []byte
 }
 
-// entriesOf returns all files below a directory. Their owner is root, because an archive must not reveal the user that
-// has made it.
-func entriesOf(dir string) (entries []entry, err error) {
+// readEntries returns all files below a directory. It makes root their owner, so that the archive
+// does not reveal the user who built it.
+func readEntries(dir string) (entries []entry, err error) {
 	files := os.DirFS(dir)
 	err = fs.WalkDir(files, ".", func(name string, file fs.DirEntry, err error) error {
 		if err != nil || name == "." {
@@ -63,8 +63,8 @@ func entriesOf(dir string) (entries []entry, err error) {
 	return entries, err
 }
 
-func writeTar(to io.Writer, entries []entry) error {
-	w := tar.NewWriter(to)
+func writeTar(out io.Writer, entries []entry) error {
+	w := tar.NewWriter(out)
 	for _, e := range entries {
 		header := &tar.Header{Name: e.name, Mode: e.mode, Uid: e.owner, Gid: e.owner, Size: int64(len(e.content)), ModTime: buildTime()}
 		if err := w.WriteHeader(header); err != nil {
