@@ -12,18 +12,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// checkWithAsk checks a payment with package ask, and repeats that until a node has answered in time.
-func (n *network) checkWithAsk(node *ask.Client, p ask.Payment) (answer ask.Answer, err error) {
+// checkWithAsk checks a payment with package ask, retrying until a node answers in time.
+func (n *network) checkWithAsk(askClient *ask.Client, p ask.Payment) (answer ask.Answer, err error) {
 	n.t.Helper()
 	n.eventually("a node answers package ask", func() bool {
-		answer, err = node.Check(n.ctx, p)
+		answer, err = askClient.Check(n.ctx, p)
 		return !errors.Is(err, ask.ErrNoAnswer)
 	})
 	return answer, err
 }
 
-// Packages client and ask return the same answer to the same question, in any spelling of the
-// identifiers. Both read the same profile.
+// The client libraries client and ask must return the same answer, however the identifiers are
+// spelled.
 func TestAskAndClientGiveSameAnswer(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 1, Institutions: []string{hubName, "member-1", "member-1"}})
@@ -36,9 +36,9 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 	asker, err := client.NewAsker(n.ctx, n.client("member-1", ""), client.AskerConfig{Timeout: await.Patience})
 	n.must(err)
 	defer asker.Close()
-	node, err := ask.Open(n.Plan.Profiles["member-1"])
+	askClient, err := ask.Open(n.Plan.Profiles["member-1"])
 	n.must(err)
-	defer node.Close()
+	defer askClient.Close()
 
 	for _, c := range []struct {
 		kind, value string
@@ -50,16 +50,16 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 		{"phone", "138 0013 8000", true},
 		{"ip", "203.0.113.9", true},
 		{"ip", "203.0.113.99", false},
-		{"ip", "203.0.113", false},   // cannot be read
-		{"phone", "\xff", false},     // cannot be read
-		{"merchant", "", false},      // cannot be read
-		{"device", "unknown", false}, // a placeholder, which identifies nobody
+		{"ip", "203.0.113", false},   // malformed
+		{"phone", "\xff", false},     // malformed
+		{"merchant", "", false},      // malformed
+		{"device", "unknown", false}, // a placeholder for a missing value
 	} {
 		q := client.Question{Payment: &apiv1.Payment{Amount: 9900, Currency: "CNY"}}
 		n.must(errors.Join(q.Take("payee."+c.kind, c.value), q.Take("payer.device", "4a6f")))
 		want, err := asker.Check(n.ctx, &q)
 		n.must(err)
-		got, err := n.checkWithAsk(node, ask.Payment{Amount: 9900, Currency: "CNY", Subjects: []ask.Subject{ask.Payee(c.kind, c.value), ask.Payer("device", "4a6f")}})
+		got, err := n.checkWithAsk(askClient, ask.Payment{Amount: 9900, Currency: "CNY", Subjects: []ask.Subject{ask.Payee(c.kind, c.value), ask.Payer("device", "4a6f")}})
 		n.must(err)
 		var rules, wantRules []string
 		for _, r := range got.Reasons {
@@ -73,11 +73,11 @@ func TestAskAndClientGiveSameAnswer(t *testing.T) {
 		}
 	}
 
-	// The network's records name the other node of the institution, which answers after the first one
-	// is killed.
-	n.eventually("both nodes of member-1 are known", func() bool { return len(node.Nodes()) == 2 })
+	// The client discovers the institution's second node, and fails over to it when the first is
+	// killed.
+	n.eventually("both nodes of member-1 are known", func() bool { return len(askClient.Nodes()) == 2 })
 	n.must(n.Kill("n2"))
-	answer, err := n.checkWithAsk(node, ask.Payment{Subjects: []ask.Subject{ask.Payee("merchant", "0102/4711")}})
+	answer, err := n.checkWithAsk(askClient, ask.Payment{Subjects: []ask.Subject{ask.Payee("merchant", "0102/4711")}})
 	if err != nil || !answer.Listed || answer.Authorize() {
 		t.Errorf("from the other node: %+v, %v", answer, err)
 	}

@@ -14,21 +14,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A payment system starts before its node. It continues after a restart of the node and with a new
-// certificate. If a payment gets no answer, the error has the reason.
+// A payment system starts before its node, and keeps working across node restarts and certificate
+// renewals. Whenever a check goes unanswered, the fallback answer states the reason.
 func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
 	n := start(t, 2, 1)
 	size := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
 	n.check("n2", "device", "stolen", size)
 	n.must(n.Kill("n2"))
 	c := n.client("member-1", "")
-	a, err := client.NewAsker(n.ctx, c, client.AskerConfig{Timeout: 300 * time.Millisecond, NoAnswer: risk.HoldFunds})
+	asker, err := client.NewAsker(n.ctx, c, client.AskerConfig{Timeout: 300 * time.Millisecond, NoAnswer: risk.HoldFunds})
 	n.must(err)
-	defer a.Close()
+	defer asker.Close()
 	var q client.Question
 	n.must(q.Set("payee.device", "stolen"))
 	check := func() *apiv1.CheckResponse {
-		answer, err := a.Check(n.ctx, &q)
+		answer, err := asker.Check(n.ctx, &q)
 		n.must(err)
 		return answer
 	}
@@ -40,14 +40,14 @@ func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
 				return false
 			}
 			if answer.Advice != "hold_funds" || answer.Reasons[0].Rule != "no_answer" {
-				t.Fatalf("without an answer: %v", answer)
+				t.Fatalf("got %v, want the fallback advice hold_funds", answer)
 			}
 			return strings.Contains(answer.Reasons[0].Text, reason)
 		})
 	}
 	awaitAnswer := func(event string) {
 		t.Helper()
-		n.must(a.Await(n.ctx))
+		n.must(asker.Await(n.ctx))
 		n.eventually("answers after "+event, func() bool { return check().Listed })
 	}
 
@@ -61,12 +61,12 @@ func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
 	n.must(n.Start("n2"))
 	n.must(n.AwaitReady(n.ctx, "n2"))
 
-	old := n.renewCertificate(c.Profile())
-	n.revokeCertificates(old.Leaf)
+	oldCert := n.renewCertificate(c.Profile())
+	n.revokeCertificates(oldCert.Leaf)
 	awaitAnswer("its certificate was replaced")
-	stolen, err := tls.LoadX509KeyPair(c.Profile().Certificate, c.Profile().Key)
+	revokedCert, err := tls.LoadX509KeyPair(c.Profile().Certificate, c.Profile().Key)
 	n.must(err)
-	n.revokeCertificates(stolen.Leaf)
+	n.revokeCertificates(revokedCert.Leaf)
 	wantNoAnswer("refuses " + c.Profile().Certificate + ": it was revoked")
 	n.renewCertificate(c.Profile())
 	awaitAnswer("a revoked certificate was replaced")

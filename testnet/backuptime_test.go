@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A metric has the time of the last backup that was verified, also after a restart.
+// A metric reports the time of the last verified backup, and survives a restart.
 func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	n := start(t, 1, 1)
 	n.report("hub", "n1", risk.KindIP, values(0, 20)...)
@@ -41,7 +41,7 @@ func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	n.must(err)
 	backupEnd := time.Now()
 	if backupAt := backupTime(); backupAt.Unix() != 0 {
-		t.Errorf("a backup that was not verified counts: %s", backupAt)
+		t.Errorf("the metric is %s before the backup was verified, want 0", backupAt)
 	}
 
 	_, err = file.Seek(0, 0)
@@ -49,9 +49,9 @@ func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	info, err := node.VerifyBackup(n.ctx, file, t.TempDir())
 	n.must(err)
 	if err := c.ConfirmBackup(n.ctx, info.Size+1, info.Root[:]); err == nil || !strings.Contains(err.Error(), fmt.Sprint("no backup of ledger size ", info.Size+1)) {
-		t.Errorf("a backup that was never made is confirmed: %v", err)
+		t.Errorf("confirming a nonexistent backup: got %v, want an error", err)
 	}
-	n.must(n.Kill("n1")) // verifying a large backup takes longer than a restart
+	n.must(n.Kill("n1")) // the node may restart while a large backup is verified
 	n.restart("n1")
 	n.must(n.client("hub", "n1").ConfirmBackup(n.ctx, info.Size, info.Root[:]))
 	if backupAt := backupTime(); backupAt.Before(backupStart) || backupAt.After(backupEnd) {

@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Later simulates that time passes for the whole network. It stops the nodes, sets their clocks ahead, and
-// starts the nodes that were running. It also sets the clock ahead for the command line and the console, if
-// they use a profile in [Processes.ProfileDir].
+// Later simulates the passing of time for the whole network. It stops the nodes, advances their
+// clocks, and restarts the nodes that were running. It also advances the clock of any client that
+// uses a profile in [Processes.ProfileDir].
 func (p *Processes) Later(ctx context.Context, duration time.Duration) error {
 	var runningNodes []*ProcessNode
 	for i := range p.Nodes {
@@ -36,18 +36,18 @@ func (p *Processes) Later(ctx context.Context, duration time.Duration) error {
 	return errors.Join(errs...)
 }
 
-// ProfileDir returns the directory with the profiles of the network.
+// ProfileDir returns the directory with the network's client configurations (profiles).
 func (p *Processes) ProfileDir() string { return filepath.Join(p.Dir, "profiles") }
 
 func (n *ProcessNode) faultControl() string {
 	return filepath.Join(filepath.Dir(n.Config), "fault.sock")
 }
 
-// setClockOfNewNode sets the clock of a node that has just joined to the clock of the other nodes.
+// setClockOfNewNode gives a newly joined node the same clock offset as the other nodes.
 func (p *Processes) setClockOfNewNode(n *ProcessNode) error {
-	ahead, err := wallclock.ReadOffset(p.ProfileDir())
-	if err != nil || ahead == 0 {
+	offset, err := wallclock.ReadOffset(p.ProfileDir())
+	if err != nil || offset == 0 {
 		return err
 	}
-	return node.ResetAhead(n.faultControl(), ahead)
+	return node.ResetAhead(n.faultControl(), offset)
 }

@@ -397,7 +397,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 		return err
 	}
 	d.say("kill the leader %s; the other nodes go on answering, and elect another", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
-	if err := d.runToEnd(ctx, explain.Say("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
+	if err := d.awaitLocal(ctx, explain.Say("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
 		return err
 	}
 	if err := d.checkAll(ctx, d.listed[42], "shop.example.org"); err != nil {

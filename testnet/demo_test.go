@@ -56,9 +56,9 @@ type cancelAtText struct {
 	written bytes.Buffer
 }
 
-func (u *cancelAtText) Write(p []byte) (int, error) {
-	if u.written.Write(p); strings.Contains(string(p), u.text) {
-		u.cancel()
+func (w *cancelAtText) Write(p []byte) (int, error) {
+	if w.written.Write(p); strings.Contains(string(p), w.text) {
+		w.cancel()
 	}
 	return len(p), nil
 }
@@ -69,7 +69,7 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 		chinese   bool
 	}{{"\n1. ", false}, {"\n6. ", false}, {"\n9. ", true}} {
 		t.Run(strings.TrimSpace(step.firstText), func(t *testing.T) {
-			dir, err := os.MkdirTemp("", "demo") // a short path, because it has sockets
+			dir, err := os.MkdirTemp("", "demo") // short, because socket paths have a length limit
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -83,14 +83,15 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 				t.Errorf("%v, after\n%s", err, out.written.String())
 			}
 			if leftFiles, err := os.ReadDir(dir); err != nil || len(leftFiles) > 0 {
-				t.Errorf("it left the files %v (%v)", leftFiles, err)
+				t.Errorf("the demo left the files %v (%v)", leftFiles, err)
 			}
 			wantOneLanguage(t, out.written.String(), step.chinese)
 		})
 	}
 }
 
-// wantOneLanguage fails for each line of a story that is in the other language, or lacks a value.
+// wantOneLanguage fails for each line of output that is in the wrong language or contains a
+// formatting error.
 func wantOneLanguage(t *testing.T, story string, chinese bool) {
 	t.Helper()
 	for line := range strings.Lines(story) {
@@ -111,7 +112,7 @@ func TestDemoExplainsItsFigures(t *testing.T) {
 		d := &Demo{Out: &out, Chinese: chinese}
 		d.printComparison(result)
 		if out.String() != want {
-			t.Errorf("it prints\n%s--- and should print\n%s", out.String(), want)
+			t.Errorf("got\n%s--- want\n%s", out.String(), want)
 		}
 	}
 }
@@ -121,7 +122,7 @@ var (
 	noLeader   = explain.Say("nobody leads", "尚无主节点")
 )
 
-// The test replaces the network by a function that returns its state at each check.
+// The test replaces the network with a function that returns its state at each poll.
 func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
 	changingNetwork := func(n int) (string, error) { return fmt.Sprint("size ", n/200), nil }
 	idleNetwork := func(int) (string, error) { return "size 7", nil }
@@ -133,8 +134,8 @@ func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		network      func(checks int) (string, error)
-		workDuration time.Duration // time for the work
-		maxWait      time.Duration // latest end of the wait
+		workDuration time.Duration
+		maxWait      time.Duration // the wait must end by then
 		want         string        // the error; empty for none
 	}{
 		"slow work, with a change every three minutes": {changingNetwork, 5 * time.Hour, 5 * time.Hour, ""},
@@ -162,10 +163,10 @@ func TestWaitEndsOnlyWithoutProgress(t *testing.T) {
 					}
 				})
 				if elapsed := time.Since(d.begin); elapsed > test.maxWait {
-					t.Errorf("it took %s", elapsed)
+					t.Errorf("the wait took too long: %s", elapsed)
 				}
 				if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-					t.Errorf("%v, want %q", err, test.want)
+					t.Errorf("got %v, want %q", err, test.want)
 				}
 			})
 		})
@@ -181,7 +182,7 @@ func TestLongWaitPrintsMessages(t *testing.T) {
 		progress := func() (string, explain.Text, error) { return "size 7", noLeader, nil }
 		err := d.runWithProgress(ctx, readyFirst, progress, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 		if err == nil || out.String() != "   still waiting for n1 to be ready, nobody leads (10.0s)\n" {
-			t.Errorf("it printed %q and ended with %v", out.String(), err)
+			t.Errorf("got output %q and error %v", out.String(), err)
 		}
 	})
 }

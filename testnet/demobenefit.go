@@ -22,19 +22,19 @@ var policyTexts = map[string]explain.Text{
 	replay.DefaultUnshared: explain.Say("the same rules as risknet, but nothing is shared", "规则与 risknet 相同，但名单不共享"),
 }
 
-// showBenefit simulates a network with made-up payments, and shows what sharing reports is worth.
+// showBenefit replays generated payments to show the benefit of sharing fraud reports.
 func (d *Demo) showBenefit(ctx context.Context) error {
-	w := replay.DefaultWorld()
-	w.Days, w.Customers, w.Terminals = 60, 200, 300
-	payments := w.Generate()
+	world := replay.DefaultWorld()
+	world.Days, world.Customers, world.Terminals = 60, 200, 300
+	payments := world.Generate()
 	d.say("what sharing is worth: %s made-up payments at ten institutions, on a simulated clock", "共享的价值：十家机构的 %s 笔模拟交易，用模拟时钟计算", explain.Many(len(payments)))
-	if !d.Stay { // nobody needs the nodes any more, and they use processor time
-		if err := d.runToEnd(ctx, explain.Say("the nodes to end", "各节点停止"), func(context.Context) error { return d.net.Stop() }); err != nil {
+	if !d.Stay { // stop the nodes to free CPU time
+		if err := d.awaitLocal(ctx, explain.Say("the nodes to end", "各节点停止"), func(context.Context) error { return d.net.Stop() }); err != nil {
 			return err
 		}
 	}
 	var result *replay.Result
-	err := d.runToEnd(ctx, explain.Say("the payments to be played", "模拟交易计算完成"), func(ctx context.Context) (err error) {
+	err := d.awaitLocal(ctx, explain.Say("the payments to be played", "模拟交易计算完成"), func(ctx context.Context) (err error) {
 		result, err = replay.Run(ctx, payments, replay.Options{Institutions: 10, Delay: 7 * 24 * time.Hour, Life: 28 * 24 * time.Hour})
 		return err
 	})
@@ -52,21 +52,21 @@ func (d *Demo) printComparison(result *replay.Result) {
 		"每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。")
 	d.tell("Stopped means that at least the payer had to be verified.", "“拦截”指至少要求核验付款人身份。")
 	d.tell("", "")
-	t := table.NewWriter()
-	t.SetStyle(table.StyleLight)
-	t.Style().Options = table.OptionsNoBordersAndSeparators
-	t.Style().Format.Header = text.FormatDefault
-	t.Style().Box.PaddingLeft, t.Style().Box.PaddingRight = "", "  "
-	t.SetColumnConfigs([]table.ColumnConfig{{Number: 1, Align: text.AlignRight}, {Number: 2, Align: text.AlignRight}})
-	t.AppendHeader(table.Row{
+	tableWriter := table.NewWriter()
+	tableWriter.SetStyle(table.StyleLight)
+	tableWriter.Style().Options = table.OptionsNoBordersAndSeparators
+	tableWriter.Style().Format.Header = text.FormatDefault
+	tableWriter.Style().Box.PaddingLeft, tableWriter.Style().Box.PaddingRight = "", "  "
+	tableWriter.SetColumnConfigs([]table.ColumnConfig{{Number: 1, Align: text.AlignRight}, {Number: 2, Align: text.AlignRight}})
+	tableWriter.AppendHeader(table.Row{
 		d.words(explain.Say("frauds stopped, of %s", "拦截欺诈（共 %s 笔）", frauds)),
 		d.words(explain.Say("good payments stopped, of %s", "误拦正常交易（共 %s 笔）", good)),
 	})
 	for _, name := range replay.Policies() {
 		tally := result.Policies[name]
-		t.AppendRow(table.Row{explain.Many(tally.Caught()), explain.Many(tally.Stopped), d.words(policyTexts[name])})
+		tableWriter.AppendRow(table.Row{explain.Many(tally.Caught()), explain.Many(tally.Stopped), d.words(policyTexts[name])})
 	}
-	for _, line := range strings.Split(t.Render(), "\n") {
+	for _, line := range strings.Split(tableWriter.Render(), "\n") {
 		d.tell("%s", "%s", line)
 	}
 	d.tell("", "")

@@ -10,23 +10,25 @@ import (
 	"github.com/risknet/risknet/figures"
 )
 
-// closePastDays closes the days since the beginning of last month, so that last month has a whole
-// report. The wallet still has to close yesterday.
-func (l *simulation) closePastDays(ctx context.Context) error {
+// closePastDays submits the daily payment totals ("closes the days") since the start of last month,
+// so that last month's report is complete. It leaves yesterday open for the wallet, as a task for
+// the user.
+func (sim *simulation) closePastDays(ctx context.Context) error {
 	now := time.Now()
 	group, groupCtx := errgroup.WithContext(ctx)
-	group.Go(func() error { return l.closeDaysBefore(groupCtx, l.acquirer, now, 24*paymentsPerHour) })
-	if l.wallet != hubName {
-		group.Go(func() error { return l.closeDaysBefore(groupCtx, l.wallet, now.AddDate(0, 0, -1), 15*paymentsPerHour) })
+	group.Go(func() error { return sim.closeDaysBefore(groupCtx, sim.acquirer, now, 24*paymentsPerHour) })
+	if sim.wallet != hubName {
+		group.Go(func() error {
+			return sim.closeDaysBefore(groupCtx, sim.wallet, now.AddDate(0, 0, -1), 15*paymentsPerHour)
+		})
 	}
 	return group.Wait()
 }
 
-// closeDaysBefore closes the days of an institution from the beginning of last month to the day
-// before end. Each day is closed as of the next day, because the report names days that were closed
-// late.
-func (l *simulation) closeDaysBefore(ctx context.Context, institution string, end time.Time, paymentsPerDay int64) error {
-	c, err := l.net.Client(institution, "") // this client has the new sealing key
+// closeDaysBefore closes an institution's days from the start of last month until the day before
+// end. It backdates each closing to the following day, so that the report does not flag it as late.
+func (sim *simulation) closeDaysBefore(ctx context.Context, institution string, end time.Time, paymentsPerDay int64) error {
+	c, err := sim.net.Client(institution, "") // a new client, to pick up the new encryption key
 	if err != nil {
 		return err
 	}
@@ -34,7 +36,7 @@ func (l *simulation) closeDaysBefore(ctx context.Context, institution string, en
 	year, month, _ := time.Now().Date()
 	first := time.Date(year, month-1, 1, 0, 0, 0, 0, time.Local)
 	for day := first; !day.AddDate(0, 0, 1).After(end); day = day.AddDate(0, 0, 1) {
-		if _, err := client.CloseDays(ctx, c, []figures.Day{madeUpDay(day, paymentsPerDay)}, false, day.AddDate(0, 0, 1)); err != nil {
+		if _, err := client.CloseDays(ctx, c, []figures.Day{generateDay(day, paymentsPerDay)}, false, day.AddDate(0, 0, 1)); err != nil {
 			return err
 		}
 	}
@@ -45,9 +47,9 @@ func (l *simulation) closeDaysBefore(ctx context.Context, institution string, en
 	return err
 }
 
-// madeUpDay returns the figures of a day, whose number of payments is near the given one. The same
-// day always has the same figures, so closing it again changes nothing.
-func madeUpDay(date time.Time, payments int64) figures.Day {
+// generateDay returns figures for a day with roughly the given number of payments. It is
+// deterministic, so closing a day again changes nothing.
+func generateDay(date time.Time, payments int64) figures.Day {
 	payments += payments * int64(date.YearDay()*7%11-5) / 100
 	day := figures.Day{Date: date.Format(time.DateOnly)}
 	for _, share := range []struct {

@@ -15,51 +15,52 @@ import (
 )
 
 const (
-	// firstHold is the age of the first hold request when the demo is ready. A request lapses after
-	// two hours.
-	firstHold = 80 * time.Minute
-	// trialPayments are enough for a trial of rules. Members do not report small numbers to the hub.
+	// firstHoldAge is the age of the first hold request when the demo is ready. A hold asks an
+	// acquirer not to pay out an order, and lapses after two hours without an answer.
+	firstHoldAge = 80 * time.Minute
+	// trialPayments is large enough for trying out a rule set. Institutions do not disclose small
+	// counts.
 	trialPayments = 2000
-	// colleague is a person who works for the acquirer.
+	// colleague is an employee of the acquirer.
 	colleague = "Li Wei"
 )
 
-// fillDesks creates tasks for each desk of the console.
-func (l *simulation) fillDesks(ctx context.Context) error {
-	if l.clockDelay.Load() > 0 {
-		if err := l.await(ctx, explain.Say("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return l.moveClocks(ctx, firstHold) }); err != nil {
+// fillDesks creates open tasks for each role's view (desk) in the web console.
+func (sim *simulation) fillDesks(ctx context.Context) error {
+	if sim.clockDelay.Load() > 0 {
+		if err := sim.await(ctx, explain.Say("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
 			return err
 		}
 	}
-	if len(l.clients[l.acquirer].Profile().SealingKeys) == 0 {
-		if err := l.addSealingKeys(ctx); err != nil {
+	if len(sim.clients[sim.acquirer].Profile().SealingKeys) == 0 {
+		if err := sim.addSealingKeys(ctx); err != nil {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{l.watchMerchants, l.makePayment, l.reportMerchant, l.assignHold, l.setClocksToPresent, l.makePayment, l.reportMerchant} {
-		if err := l.await(ctx, explain.Say("the nodes to take the first payments", "节点受理首批交易"), step); err != nil {
+	for _, step := range []func(context.Context) error{sim.watchMerchants, sim.makePayment, sim.reportMerchant, sim.assignHold, sim.setClocksToPresent, sim.makePayment, sim.reportMerchant} {
+		if err := sim.await(ctx, explain.Say("the nodes to take the first payments", "节点受理首批交易"), step); err != nil {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{l.closePastDays, l.admitInstitution, l.proposeRules} {
-		if err := l.await(ctx, explain.Say("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
+	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.proposeRules} {
+		if err := sim.await(ctx, explain.Say("the nodes to take the tasks of the hub", "节点受理清算机构的待办"), step); err != nil {
 			return err
 		}
 	}
-	if l.refusedOrder.number != "" {
-		l.tell("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", l.refusedOrder.number, l.refusedOrder.merchant, l.nightListing, l.receipt)
+	if sim.refusedOrder.number != "" {
+		sim.tell("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.nightListing, sim.receipt)
 	}
 	return nil
 }
 
 // assignHold assigns the hold request in the acquirer's inbox to a colleague.
-func (l *simulation) assignHold(ctx context.Context) error {
-	if l.Nodes < 2 {
+func (sim *simulation) assignHold(ctx context.Context) error {
+	if sim.Nodes < 2 {
 		return nil
 	}
-	id, c := "", l.clients[l.acquirer]
-	if err := l.net.until(ctx, func() bool {
-		_ = c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error { // until repeats it after an error
+	id, c := "", sim.clients[sim.acquirer]
+	if err := sim.net.until(ctx, func() bool {
+		_ = c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error { // errors are retried
 			if e.What == "hold_asked" {
 				id = e.Id
 			}
@@ -73,22 +74,21 @@ func (l *simulation) assignHold(ctx context.Context) error {
 	return err
 }
 
-// setClocksToPresent sets the clocks of the nodes to the present.
-func (l *simulation) setClocksToPresent(ctx context.Context) error { return l.moveClocks(ctx, 0) }
+func (sim *simulation) setClocksToPresent(ctx context.Context) error { return sim.moveClocks(ctx, 0) }
 
-// admitInstitution brings a new institution to the stage of its conformance test. The institution has no node
+// admitInstitution advances a new institution to the sandbox stage of admission. It has no node
 // yet.
-func (l *simulation) admitInstitution(ctx context.Context) error {
-	c, author, err := l.connectHub(ctx)
+func (sim *simulation) admitInstitution(ctx context.Context) error {
+	c, author, err := sim.connectHub(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	p := newParty(institutionOf(max(2, l.Nodes)), risk.RoleMember, 1)
-	admission := client.Admission{Name: p.name, Role: p.role, Keys: p.publicKeys()}
+	applicant := newParty(institutionOf(max(2, sim.Nodes)), risk.RoleMember, 1)
+	admission := client.Admission{Name: applicant.name, Role: applicant.role, Keys: applicant.publicKeys()}
 	application, err := client.Draft(author, admission)
 	if err == nil {
-		err = application.Cosign(p.keys[0], admission)
+		err = application.Cosign(applicant.keys[0], admission)
 	}
 	if err == nil {
 		_, err = application.Send(ctx, author)
@@ -96,20 +96,20 @@ func (l *simulation) admitInstitution(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if p.reporter, err = risk.ParseID(application.Reporter); err != nil {
+	if applicant.reporter, err = risk.ParseID(application.Reporter); err != nil {
 		return err
 	}
-	p.opening = application.Salt
+	applicant.opening = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
-		if _, err := author.Do(ctx, &risk.Advance{Reporter: p.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
+		if _, err := author.Do(ctx, &risk.Advance{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
 			return err
 		}
 	}
-	return (&writer{plan: l.net.Plan}).addOpening(p)
+	return (&writer{plan: sim.net.Plan}).addOpening(applicant)
 }
 
-func (l *simulation) connectHub(ctx context.Context) (*client.Client, *client.Author, error) {
-	c, err := l.net.Client(hubName, "")
+func (sim *simulation) connectHub(ctx context.Context) (*client.Client, *client.Author, error) {
+	c, err := sim.net.Client(hubName, "")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -120,19 +120,18 @@ func (l *simulation) connectHub(ctx context.Context) (*client.Client, *client.Au
 	return c, author, err
 }
 
-// lowerLimit changes a rule of the starter set.
-var lowerLimit = strings.NewReplacer("payment.amount > 50000", "payment.amount > 20000", "More than 500 yuan on a printed code", "More than 200 yuan on a printed code", "静态条码支付超过 500 元", "静态条码支付超过 200 元")
+// limitReplacer lowers the amount limit in one of the built-in rules.
+var limitReplacer = strings.NewReplacer("payment.amount > 50000", "payment.amount > 20000", "More than 500 yuan on a printed code", "More than 200 yuan on a printed code", "静态条码支付超过 500 元", "静态条码支付超过 200 元")
 
-// proposeRules publishes a rule set, and signs its activation with the key of a colleague. The
-// command waits for the signature of the person at the hub's desk, whose key is the first key of
-// the profile.
-func (l *simulation) proposeRules(ctx context.Context) error {
-	c, author, err := l.connectHub(ctx)
+// proposeRules publishes a rule set and leaves its activation as a draft, signed with the hub's
+// second key. The demo user, who holds the first key, can then add the missing signature.
+func (sim *simulation) proposeRules(ctx context.Context) error {
+	c, author, err := sim.connectHub(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	version, err := c.PublishRules(ctx, author, []byte(lowerLimit.Replace(string(industry.Source))))
+	version, err := c.PublishRules(ctx, author, []byte(limitReplacer.Replace(string(industry.Source))))
 	if err != nil {
 		return err
 	}
@@ -147,12 +146,12 @@ func (l *simulation) proposeRules(ctx context.Context) error {
 	return c.PutDraft(ctx, drafted.Draft)
 }
 
-// makeManyPayments makes many payments at once, and reports the outcomes of most of them. Two rules
-// match payments to many merchants, because members report only such numbers to the hub.
-func (l *simulation) makeManyPayments(ctx context.Context) error {
+// makeManyPayments makes a batch of payments and reports the outcomes of most. It makes two rules
+// match at many merchants, because institutions disclose only large counts to the hub.
+func (sim *simulation) makeManyPayments(ctx context.Context) error {
 	orders, outcomes := make([]order, trialPayments), []*apiv1.PaymentOutcome{}
 	for i := range orders {
-		orders[i] = l.newOrder()
+		orders[i] = sim.newOrder()
 		switch {
 		case i%20 == 0:
 			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_fraud"})
@@ -164,18 +163,18 @@ func (l *simulation) makeManyPayments(ctx context.Context) error {
 			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_good"})
 		}
 	}
-	errs := []error{l.payAll(ctx, orders)}
-	for _, c := range l.clients {
+	errs := []error{sim.payAll(ctx, orders)}
+	for _, c := range sim.clients {
 		_, err := c.ReportOutcomes(ctx, outcomes)
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
-// answerHolds acts as the settlement system of the acquirer. It holds the money for each request that a
-// person has allowed, and releases money that need not be held any longer.
-func (l *simulation) answerHolds(ctx context.Context) error {
-	c := l.clients[l.acquirer]
+// answerHolds plays the acquirer's settlement system. It places the approved holds and releases
+// those that have ended.
+func (sim *simulation) answerHolds(ctx context.Context) error {
+	c := sim.clients[sim.acquirer]
 	return c.FollowHolds(ctx, &apiv1.ListHoldsRequest{Direction: "received", ToDo: true}, func(h *apiv1.Hold) error {
 		answer := &apiv1.AnswerHoldRequest{Id: h.Id, Answer: partner.Held, Amount: h.Amount, OrderAmount: h.Amount, PaidBy: h.Partner}
 		switch h.ToDo {
@@ -186,7 +185,7 @@ func (l *simulation) answerHolds(ctx context.Context) error {
 			return nil
 		}
 		if _, err := c.AnswerHold(ctx, answer); err != nil && ctx.Err() == nil {
-			l.Log.Warn("after the story", "err", err)
+			sim.Log.Warn("after the story", "err", err)
 		}
 		return nil
 	})

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// demoWithPast is a demo with a past and with tasks on its desks.
+// demoWithPast is a demo with simulated history and open tasks for the web console.
 type demoWithPast struct {
 	*testing.T
 	*simulation
@@ -30,7 +30,7 @@ func (p *demoWithPast) must(err error) {
 }
 
 func newDemoWithPast(t *testing.T) *demoWithPast {
-	dir, err := os.MkdirTemp("", "demo") // a short path, because it has sockets
+	dir, err := os.MkdirTemp("", "demo") // short, because socket paths have a length limit
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,8 +43,8 @@ func newDemoWithPast(t *testing.T) *demoWithPast {
 		p.must(os.RemoveAll(dir))
 	})
 	p.must(d.plan(dir))
-	for _, chapter := range []func(context.Context) error{d.addPastPayments, d.start, d.simulatePast} {
-		p.must(chapter(p.ctx))
+	for _, step := range []func(context.Context) error{d.addPastPayments, d.start, d.simulatePast} {
+		p.must(step(p.ctx))
 	}
 	p.simulation, err = d.newSimulation()
 	p.must(err)
@@ -80,14 +80,15 @@ func TestDemoHasTasksForEachDesk(t *testing.T) {
 	network, err := c.Network(p.ctx)
 	p.must(err)
 	if size := network.Head.GetSize(); size < 130 {
-		t.Errorf("the ledger has %d entries", size)
+		t.Errorf("the ledger has %d entries, want at least 130", size)
 	}
 	p.wantRulesToSign(c)
 	p.wantReportOfLastMonth()
 	p.wantHitsAfterOutage(c)
 }
 
-// wantReportOfLastMonth reads the report as the auditor. Both members have closed each day in time.
+// wantReportOfLastMonth verifies, as the auditor, that both members submitted each day's totals on
+// time.
 func (p *demoWithPast) wantReportOfLastMonth() {
 	c, err := p.net.Client("auditor", "")
 	p.must(err)
@@ -95,7 +96,7 @@ func (p *demoWithPast) wantReportOfLastMonth() {
 	now := time.Now()
 	lastDay := now.AddDate(0, 0, -now.Day())
 	want := 2 * lastDay.Day()
-	if now.Day() == 1 { // the wallet has not closed yesterday
+	if now.Day() == 1 { // the wallet has not submitted yesterday's totals
 		want--
 	}
 	month := lastDay.Format("2006-01")
@@ -110,7 +111,8 @@ func (p *demoWithPast) wantReportOfLastMonth() {
 	}
 }
 
-// wantHitsAfterOutage counts the hits of rules as the hub. A member is missing only while its node is down.
+// wantHitsAfterOutage requests the rule statistics as the hub. A member may be missing from them
+// only while its node is down.
 func (p *demoWithPast) wantHitsAfterOutage(c *client.Client) {
 	countHits := func() *apiv1.HitsResult {
 		hits, err := c.AskHits(p.ctx, &apiv1.CountHitsRequest{FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
@@ -137,7 +139,8 @@ func (p *demoWithPast) wantHitsAfterOutage(c *client.Client) {
 	}
 }
 
-// wantRefusedPayments finds the refused payments of last night, and the counts of payments on the days before.
+// wantRefusedPayments expects last night's refused payments, and payment counts for the preceding
+// days.
 func (p *demoWithPast) wantRefusedPayments() {
 	counts, err := p.clients[p.acquirer].CountPayments(p.ctx, time.Now().AddDate(0, 0, -9))
 	if err != nil || len(counts.Hours) < 9*24 {
@@ -159,7 +162,7 @@ func (p *demoWithPast) wantRefusedPayments() {
 	}
 }
 
-// wantProposedListing finds the listing that the demo proposes for the search field.
+// wantProposedListing expects the listing that the demo suggests searching for.
 func (p *demoWithPast) wantProposedListing() {
 	list, err := p.clients[p.acquirer].Listings(p.ctx, risk.KindMerchant, p.refusedOrder.merchant, 0)
 	if err != nil || !slices.ContainsFunc(list, func(l *apiv1.Listing) bool { return l.Id == p.nightListing.String() }) {
@@ -192,16 +195,17 @@ func (p *demoWithPast) wantLateComplaint(c *client.Client) {
 		return nil
 	})
 	if err != nil || late != 1 || waiting != 3 {
-		p.Errorf("%d of %d complaints are late, %v", late, waiting, err)
+		p.Errorf("%d of %d complaints are late, want 1 of 3 (error: %v)", late, waiting, err)
 	}
 }
 
-// wantRulesToSign finds the rule set that waits for a signature, and tries it on past payments.
+// wantRulesToSign expects a rule set that awaits a signature and that would have stopped some past
+// payments.
 func (p *demoWithPast) wantRulesToSign(c *client.Client) {
 	drafts, err := c.Drafts(p.ctx)
 	p.must(err)
 	if len(drafts) != 1 || drafts[0].Err != nil {
-		p.Fatalf("the drafts are %v", drafts)
+		p.Fatalf("got drafts %v, want one valid draft", drafts)
 	}
 	commands, _ := drafts[0].Draft.Commands()
 	source, err := c.RuleSource(p.ctx, commands[0].Params.(*risk.ActivateRules).Version)

@@ -19,32 +19,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The pages of the console compare days, and show overdue tasks. So a demo that stays needs a past.
-// The clocks of its nodes begin pastDays ago, and jump from day to day until the story begins. The
-// story takes place some hours ago.
+// The web console compares days and shows overdue tasks, so a demo that keeps running needs a
+// history. The nodes' clocks start pastDays ago and jump forward one day at a time. The narrated
+// part of the demo (the story) then takes place a few hours before the present.
 
 const (
 	pastDays = 56
-	// nightAgo is how long ago one merchant had many payments. For a demo at nine o'clock, that is at
-	// two.
+	// nightAgo is the age of the burst of nightPayments to one merchant. For a demo at 9:00, it is at
+	// 2:00.
 	nightAgo      = 7 * time.Hour
 	nightPayments = 400
-	// maxFreshAge is the largest age of a node's data that does not count as old.
+	// maxFreshAge is how old a node's data may be and still count as fresh.
 	maxFreshAge = 5 * time.Second
-	// maxClockTries is how often a command is sent while the network refuses its time. A node that has
-	// compared clocks during a jump believes that its own clock is wrong, until it compares them
-	// again.
+	// maxClockTries limits the retries of a command that is refused for its timestamp. A node that
+	// compares clocks during a jump distrusts its own clock until the next comparison.
 	maxClockTries = 50
-	// paymentsPerHour is the number of payments that an institution has in an hour. The demo makes as many.
+	// paymentsPerHour is the simulated payment rate of one institution.
 	paymentsPerHour = 9000
 )
 
-// pastEvents has the special events of past days. The key is how many days ago the event was.
+// pastEvents maps a number of days ago to the event on that day.
 var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	29: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.wallet, risk.WrongFacts, "The goods were delivered, and the payer has confirmed it.")
 	},
-	27: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.wallet) }, // the hub has two weeks, and is late
+	27: func(p *pastSimulation, ctx context.Context) error { return p.confirm(ctx, p.wallet) }, // the hub then misses its two-week deadline
 	24: (*pastSimulation).liftAsMistake,
 	17: (*pastSimulation).liftAsMistake,
 	10: (*pastSimulation).liftAsMistake,
@@ -59,23 +58,23 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	},
 }
 
-// pastResults has the results of the simulated past that later steps need.
+// pastResults holds the results of the simulated history that later steps need.
 type pastResults struct {
-	clockDelay   atomic.Int64 // how far the clocks of the nodes are behind this machine's, in nanoseconds
+	clockDelay   atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
 	orders       int
-	refusedOrder order          // the last payment of the night that was refused
-	nightListing risk.ListingID // the first listing of the merchant in stopped
+	refusedOrder order          // the last refused payment of the night
+	nightListing risk.ListingID // the first listing of that payment's merchant
 	receipt      string         // receipt of the last complaint
 }
 
-// setClockDelay sets the clocks of all nodes to a time before the present. Clocks must never go backwards,
-// so each call needs a smaller value.
+// setClockDelay makes the clocks of all nodes lag behind the present. The delay must decrease with
+// each call, because clocks must not go backwards.
 func (d *Demo) setClockDelay(delay time.Duration) { d.clockDelay.Store(int64(delay)) }
 
-// now is the time of the nodes' clocks.
+// now returns the time on the nodes' clocks.
 func (d *Demo) now() time.Time { return time.Now().Add(-time.Duration(d.clockDelay.Load())) }
 
-// moveClocks sets the clocks of all nodes forward, and waits until their answers are not stale any more.
+// moveClocks calls setClockDelay and waits until all nodes have fresh data again.
 func (d *Demo) moveClocks(ctx context.Context, delay time.Duration) error {
 	d.setClockDelay(delay)
 	c, err := d.net.Client(hubName, "")
@@ -91,7 +90,7 @@ func (d *Demo) moveClocks(ctx context.Context, delay time.Duration) error {
 
 func (d *Demo) environment(string) node.Environment { return node.Environment{Now: d.now} }
 
-// reporter sends an institution's commands, signed with the time of the nodes' clocks.
+// reporter sends an institution's commands with timestamps from the nodes' clocks.
 type reporter struct {
 	*client.Client
 	author *client.Author
@@ -145,8 +144,8 @@ func (r *reporter) report(ctx context.Context, template client.Report, values ..
 	return importer.Run(ctx, rows)
 }
 
-// addPastPayments adds the payments of two weeks to the counts of the nodes that the acquirer and the wallet
-// use. It has to run before the nodes start.
+// addPastPayments adds two weeks of payment counts to the acquirer's and the wallet's nodes. It
+// must run before the nodes start.
 func (d *Demo) addPastPayments(context.Context) error {
 	if !d.Stay {
 		return nil
@@ -160,7 +159,7 @@ func (d *Demo) addPastPayments(context.Context) error {
 			n := uint64(float64(paymentsPerHour) * (0.92 + 0.16*random.Float64()) * min(1, now.Sub(hour).Hours()))
 			paymentHours = append(paymentHours, &apiv1.PaymentHour{AtMs: hour.UnixMilli(), Allow: n - n/40, StepUp: n / 60, Limit: n / 250, Deny: n/40 - n/60 - n/250})
 		}
-		cfg, err := node.LoadConfig(d.home(institution).Config)
+		cfg, err := node.LoadConfig(d.nodeOfInstitution(institution).Config)
 		if err == nil {
 			err = node.AddPracticePayments(cfg, institution, paymentHours)
 		}
@@ -214,7 +213,7 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	return nil
 }
 
-// simulateDay simulates one day: first its special event, and then reports of merchants by two institutions.
+// simulateDay runs the day's event, if any, and then has two institutions report merchants.
 func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 	if event := pastEvents[daysAgo]; event != nil {
 		if err := event(p, ctx); err != nil {
@@ -244,32 +243,32 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 }
 
 // complain files a complaint as the hub, about the newest listing of an institution.
-func (p *pastSimulation) complain(ctx context.Context, about string, ground risk.Ground, words string) error {
-	hub, listing := p.reporters[hubName], p.newest[about]
+func (p *pastSimulation) complain(ctx context.Context, institution string, ground risk.Ground, complaintText string) error {
+	hub, listing := p.reporters[hubName], p.newest[institution]
 	sealer, err := client.NewSealer(ctx, hub.Client, listing)
 	if err != nil {
 		return err
 	}
-	text, _, err := sealer.Seal(client.Words{Text: words}, sealer.Reporters...)
+	text, _, err := sealer.Seal(client.Words{Text: complaintText}, sealer.Reporters...)
 	if err != nil {
 		return err
 	}
 	var id risk.ID
 	p.receipt, id = client.NewReceipt()
-	p.complaints[about] = id
-	out, err := client.Complain(ctx, hub, []client.Complaining{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
-	return errors.Join(err, refusalError(out))
+	p.complaints[institution] = id
+	receipt, err := client.Complain(ctx, hub, []client.Complaining{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
+	return errors.Join(err, refusalError(receipt))
 }
 
-// confirm answers the complaint as the reporter, who confirms the listing. So the hub has to decide.
+// confirm has the reporter reject a complaint by confirming its listing. The hub must then decide.
 func (p *pastSimulation) confirm(ctx context.Context, reporter string) error {
 	answer := risk.ComplaintAnswer{Complaint: p.complaints[reporter], Act: risk.Confirm, Basis: risk.FactsChecked}
-	out, err := client.AnswerComplaints(ctx, p.reporters[reporter], []client.Answering{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
-	return errors.Join(err, refusalError(out))
+	receipt, err := client.AnswerComplaints(ctx, p.reporters[reporter], []client.Answering{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	return errors.Join(err, refusalError(receipt))
 }
 
-func refusalError(out *apiv1.Receipt) error {
-	for _, o := range out.GetOutcomes() {
+func refusalError(receipt *apiv1.Receipt) error {
+	for _, o := range receipt.GetOutcomes() {
 		if o.Refusal != "" {
 			return fmt.Errorf("the network has refused it: %s", o.Refusal)
 		}
@@ -292,8 +291,8 @@ func (p *pastSimulation) sendRefusedCommand(ctx context.Context) error {
 	return errors.Join(errors.New("the network has put a rule set in force that nobody has published"), err)
 }
 
-// makeNightPayments makes many payments to one merchant after two institutions have reported it. All payments are
-// made early in an hour, so that they count for the same hour.
+// makeNightPayments has two institutions report a merchant, and then makes many payments to it. It
+// starts early in an hour, so that all payments fall into that hour.
 func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 	if err := p.moveClocks(ctx, time.Since(time.Now().Add(-nightAgo).Truncate(time.Hour).Add(10*time.Minute))); err != nil {
 		return err
@@ -309,23 +308,23 @@ func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if size = max(size, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // a repeated call only renews the listing
+		if size = max(size, result.Size); name == p.wallet && p.nightListing == (risk.ListingID{}) { // a retry only renews the listing
 			p.nightListing = risk.ListingID{Leaf: result.From}
 		}
 	}
 	if err := p.net.awaitSize(ctx, size); err != nil {
 		return err
 	}
-	l, err := p.newSimulation()
+	sim, err := p.newSimulation()
 	if err != nil {
 		return err
 	}
-	defer l.close()
+	defer sim.close()
 	orders := make([]order, nightPayments)
 	for i := range orders {
-		orders[i] = l.newOrder()
+		orders[i] = sim.newOrder()
 		orders[i].merchant = p.refusedOrder.merchant
 	}
 	p.refusedOrder = orders[len(orders)-1]
-	return l.payAll(ctx, orders)
+	return sim.payAll(ctx, orders)
 }

@@ -16,12 +16,12 @@ import (
 func TestDemoSimulatesPaymentsAfterItsSteps(t *testing.T) {
 	n := startQuick(t, 3, 3)
 	d := &Demo{Nodes: 3, Out: io.Discard, Log: slog.New(slog.DiscardHandler), net: n.Local, begin: time.Now()}
-	l, err := d.newSimulation()
+	sim, err := d.newSimulation()
 	n.must(err)
-	defer l.close()
-	n.must(l.watchMerchants(n.ctx))
-	n.must(l.makePayment(n.ctx))
-	n.must(l.reportMerchant(n.ctx))
+	defer sim.close()
+	n.must(sim.watchMerchants(n.ctx))
+	n.must(sim.makePayment(n.ctx))
+	n.must(sim.reportMerchant(n.ctx))
 	acquirer := n.client("member-1", "")
 	await.Condition(t, "the acquirer's inbox to have the merchant and the hold", func() bool {
 		var entries []string
@@ -29,22 +29,22 @@ func TestDemoSimulatesPaymentsAfterItsSteps(t *testing.T) {
 		return slices.Contains(entries, "subject_listed") && slices.Contains(entries, "hold_asked")
 	})
 
-	n.must(l.toggleNode(n.ctx))
+	n.must(sim.toggleNode(n.ctx))
 	if n.Node("n3") != nil {
-		t.Error("no node has failed")
+		t.Error("n3 is still running after toggleNode")
 	}
-	n.must(l.makePayment(n.ctx))
-	n.must(l.toggleNode(n.ctx))
+	n.must(sim.makePayment(n.ctx))
+	n.must(sim.toggleNode(n.ctx))
 	n.must(n.AwaitReady(n.ctx, "n3"))
-	n.must(l.makePayment(n.ctx))
+	n.must(sim.makePayment(n.ctx))
 
 	ctx, interrupt := context.WithCancel(n.ctx)
 	d.Open = func(ctx context.Context, profiles map[string]string) error {
 		keys, _, err := acquirer.SealingKeys(ctx)
 		for name, file := range profiles {
-			p, faulty := client.LoadProfile(file)
-			if err != nil || faulty != nil || len(p.SealingKeys) != 1 || keys[p.Reporter] == nil {
-				t.Errorf("%s has no sealing key: %v, %v", name, err, faulty)
+			p, loadErr := client.LoadProfile(file)
+			if err != nil || loadErr != nil || len(p.SealingKeys) != 1 || keys[p.Reporter] == nil {
+				t.Errorf("%s has no sealing key: %v, %v", name, err, loadErr)
 			}
 		}
 		interrupt()

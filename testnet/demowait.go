@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// The speed of the machine is not known, so the waits of the demo have no deadline. They continue as
-// long as anything changes in the network.
+// The demo's waits have no deadline, because the machine may be arbitrarily slow. They continue as
+// long as the network makes progress.
 const (
 	checkInterval = time.Second
-	// maxChecksWithoutChange is the number of checks without any change after which a wait ends. The limit is a
-	// number and not a time, because a process that is stopped or gets no processor time does not check either.
+	// maxChecksWithoutChange is the number of polls without progress after which a wait fails. It is
+	// a count rather than a duration, so that time in which the process is suspended does not count.
 	maxChecksWithoutChange = 300
-	// firstMessageAfter is the time after which a wait prints its first message. The time doubles with each
-	// message, up to maxMessageInterval.
+	// firstMessageAfter is the delay before a wait prints its first message. The delay doubles with
+	// each message, up to maxMessageInterval.
 	firstMessageAfter  = 10 * time.Second
 	maxMessageInterval = time.Minute
 	// retryDelay is the pause before a failed call is repeated.
@@ -29,10 +29,9 @@ const (
 	maxElectionTimeout = 5 * time.Second
 )
 
-// setTimeouts sets longer Raft timeouts on a slow machine. If the nodes get little processor time, heartbeats
-// are late, and followers would replace every leader. The time since the start of the demo shows how
-// slow the machine is. So far the demo has only made the nodes' keys, which takes a tenth of a second
-// at most on an idle machine.
+// setTimeouts lengthens the Raft timeouts on a slow machine, where late heartbeats would cause
+// constant elections. It estimates the machine's speed from the time that the demo has taken so
+// far. On an idle machine, generating the nodes' keys takes no more than 0.1 s.
 func (d *Demo) setTimeouts(cfg *node.Config) {
 	if d.startDuration == 0 { // all nodes get the same timeouts
 		d.startDuration = time.Since(d.begin)
@@ -47,13 +46,13 @@ func setElectionTimeout(cfg *node.Config, timeout time.Duration) {
 	cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = timeout, timeout, timeout/2
 }
 
-// progressCheck returns a text that changes with any progress in the network, and a sentence for the user. An
-// error ends the wait.
+// progressCheck returns a string that changes whenever the network makes progress, and a status
+// sentence for the user. An error ends the wait.
 type progressCheck func() (state string, sentence explain.Text, err error)
 
-// await runs work that needs the network, and repeats it after a temporary error of a call. The work
-// must not write to d.Out, because await writes there meanwhile. It must not end a node either,
-// because await would take that for a crash.
+// await runs work that depends on the network, retrying after temporary errors. work must not write
+// to d.Out, which await uses concurrently. It must not stop a node either, because await would
+// treat that as a crash.
 func (d *Demo) await(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
 	return d.runWithProgress(ctx, awaited, d.net.progress(), func(ctx context.Context) error {
 		for {
@@ -70,13 +69,13 @@ func (d *Demo) await(ctx context.Context, awaited explain.Text, work func(contex
 	})
 }
 
-// runToEnd runs work that always ends by itself. It does not look at the network, and never gives up.
-func (d *Demo) runToEnd(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
+// awaitLocal runs work that does not depend on the network. It prints progress messages and never
+// gives up.
+func (d *Demo) awaitLocal(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
 	return d.runWithProgress(ctx, awaited, nil, work)
 }
 
-// runWithProgress runs work, while another goroutine looks at the network and ends the work if there is no
-// progress.
+// runWithProgress runs work, and cancels it if the network stops making progress.
 func (d *Demo) runWithProgress(ctx context.Context, awaited explain.Text, progress progressCheck, work func(context.Context) error) error {
 	workCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -100,8 +99,8 @@ func (d *Demo) runWithProgress(ctx context.Context, awaited explain.Text, progre
 	return bilingual.Errorf("等待“%s”时出错：%v", "waited for %s: %w", awaited, err)
 }
 
-// watchProgress prints from time to time what the demo is waiting for. It returns nil when the work has ended,
-// or an error if the wait is hopeless.
+// watchProgress periodically prints what the demo is waiting for. It returns nil when ctx is done,
+// and an error if the network fails or stalls.
 func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress progressCheck) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()

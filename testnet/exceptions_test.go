@@ -12,7 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// addException adds an exception of member-1 at its node.
+// addException adds an exception for member-1. An exception overrides the advice for one identifier
+// at one institution.
 func (n *network) addException(kind risk.Kind, value string, advice risk.Advice) {
 	n.t.Helper()
 	_, err := n.client("member-1", "").PutOverride(n.ctx, client.Exception{Kind: kind, Value: value, Advice: advice,
@@ -20,7 +21,8 @@ func (n *network) addException(kind risk.Kind, value string, advice risk.Advice)
 	n.must(err)
 }
 
-// reportWithExceptions imports identifiers with the option --here deny.
+// reportWithExceptions lists identifiers and also adds a "deny" exception for each, like the flag
+// --here deny.
 func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 	n.t.Helper()
 	c := n.client("member-1", "")
@@ -37,7 +39,7 @@ func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 	result, err := im.Run(n.ctx, rows)
 	n.must(err)
 	if result.Own != len(values) {
-		n.t.Fatalf("%d exceptions were kept for %v", result.Own, values)
+		n.t.Fatalf("got %d exceptions for %v, want one each", result.Own, values)
 	}
 }
 
@@ -70,8 +72,7 @@ func formatAnswer(a *apiv1.CheckResponse) string {
 // phone returns one of ten phone numbers.
 func phone(i int) string { return fmt.Sprintf("+861380013800%d", i) }
 
-// exceptionCases has questions about the identifiers that the next test lists or makes exceptions for, with the
-// expected advice.
+// exceptionCases are the checks of the following test, with the expected advice.
 var exceptionCases = []struct {
 	want   string
 	fields []string
@@ -90,10 +91,11 @@ var exceptionCases = []struct {
 	{"limit", []string{"payee.phone", phone(1), "payer.phone", phone(3)}},
 }
 
-// While an institution's own node is down, the node of another institution gives the same answers.
+// While an institution's node is down, another institution's node must give the same answers,
+// including exceptions.
 func TestExceptionsApplyAtNodeOfOtherInstitution(t *testing.T) {
 	n := start(t, 3, 1)
-	for _, profile := range []string{"hub", "member-2"} { // two reporters have listed them, so every node denies payments to them
+	for _, profile := range []string{"hub", "member-2"} { // with two reporters, every node denies these payments
 		n.report(profile, "n1", risk.KindPhone, phone(1), phone(2), phone(3))
 	}
 	n.reportWithExceptions(risk.KindPhone, phone(4), phone(5))
@@ -104,41 +106,41 @@ func TestExceptionsApplyAtNodeOfOtherInstitution(t *testing.T) {
 	n.addException(risk.KindPhone, phone(6), risk.Deny)
 	n.addException(risk.KindIP, "203.0.113.0/28", risk.Deny)
 	n.addException(risk.KindDomain, "shop.example", risk.HoldFunds)
-	// The exceptions of another institution do not count for member-1.
+	// The hub's exceptions must not apply to member-1.
 	_, err := n.client("hub", "").PutOverride(n.ctx, client.Exception{Kind: risk.KindPhone, Value: phone(2), Advice: risk.Allow, Until: time.Now().Add(time.Hour), Comment: "the hub's"})
 	n.must(err)
 	n.awaitEqualRoots()
 
-	a, err := client.NewAsker(n.ctx, n.client("member-1", ""), client.AskerConfig{OtherInstitutions: true, Timeout: 10 * time.Second})
+	asker, err := client.NewAsker(n.ctx, n.client("member-1", ""), client.AskerConfig{OtherInstitutions: true, Timeout: 10 * time.Second})
 	n.must(err)
-	defer a.Close()
-	ask := func(fields []string) *apiv1.CheckResponse {
+	defer asker.Close()
+	check := func(fields []string) *apiv1.CheckResponse {
 		q := &client.Question{}
 		for i := 0; i < len(fields); i += 2 {
 			n.must(q.Set(fields[i], fields[i+1]))
 		}
-		answer, err := a.Check(n.ctx, q)
+		answer, err := asker.Check(n.ctx, q)
 		n.must(err)
 		return answer
 	}
 	var ownAnswers []string
-	n.until("the own node answers", func() bool { return ask(exceptionCases[0].fields).OtherInstitution == nil })
+	n.until("the institution's own node answers", func() bool { return check(exceptionCases[0].fields).OtherInstitution == nil })
 	for _, c := range exceptionCases {
-		answer := ask(c.fields)
+		answer := check(c.fields)
 		if answer.Advice != c.want || answer.OtherInstitution != nil {
-			t.Errorf("%v at the own node: want %s, got %s (%v)", c.fields, c.want, formatAnswer(answer), answer.OtherInstitution)
+			t.Errorf("%v at the institution's own node: want %s, got %s (%v)", c.fields, c.want, formatAnswer(answer), answer.OtherInstitution)
 		}
 		ownAnswers = append(ownAnswers, formatAnswer(answer))
 	}
 	n.must(n.Kill("n2"))
 	// If another subject of the payment is listed, the rules may be stricter than the exception.
-	if answer := ask([]string{"payee.phone", phone(1), "payer.phone", phone(2)}); answer.Advice != "deny" {
+	if answer := check([]string{"payee.phone", phone(1), "payer.phone", phone(2)}); answer.Advice != "deny" {
 		t.Errorf("an exception for the payee weakens the answer about the listed payer: %s", formatAnswer(answer))
 	}
 	for i, c := range exceptionCases {
-		answer := ask(c.fields)
+		answer := check(c.fields)
 		if answer.OtherInstitution.GetName() == "" || formatAnswer(answer) != ownAnswers[i] {
-			t.Errorf("%v at a node of %q:\n%s\nat the own node:\n%s", c.fields, answer.OtherInstitution.GetName(), formatAnswer(answer), ownAnswers[i])
+			t.Errorf("%v at a node of %q:\n%s\nat the institution's own node:\n%s", c.fields, answer.OtherInstitution.GetName(), formatAnswer(answer), ownAnswers[i])
 		}
 	}
 }

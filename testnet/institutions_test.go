@@ -12,7 +12,7 @@ func TestInstitutionCanRunSeveralNodes(t *testing.T) {
 	}
 	p, err := newPlan("hub", "member-1", "member-1")
 	if err != nil || p.Nodes[1].Institution != "member-1" || p.Nodes[2].Institution != "member-1" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got plan %+v (error: %v), want two nodes for member-1", p, err)
 	}
 	for want, institutions := range map[string][]string{
 		"one for each of the 3 nodes, the hub first": {"hub", "member-1"},
@@ -20,7 +20,7 @@ func TestInstitutionCanRunSeveralNodes(t *testing.T) {
 		`"acme" is not in a test net`: {"hub", "member-1", "acme"},
 	} {
 		if _, err := newPlan(institutions...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v, want %s", institutions, err, want)
+			t.Errorf("%v: got %v, want %s", institutions, err, want)
 		}
 	}
 }

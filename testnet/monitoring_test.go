@@ -23,11 +23,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// requireProgram skips a test whose program is not on this machine.
+// requireProgram skips the test if a program is not installed.
 func requireProgram(t *testing.T, program string) {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("%s is not installed, so nothing was tried with it; apt-get install prometheus", program)
+		t.Skipf("%s is not installed, so the test is skipped; apt-get install prometheus", program)
 	}
 }
 
@@ -63,8 +63,8 @@ type prometheus struct {
 	url string
 }
 
-// startPrometheus starts Prometheus with the files that operators copy, in the places to which they copy them.
-// The test changes only the addresses of the nodes and the times.
+// startPrometheus starts Prometheus with the example configuration for operators. It changes only
+// the node addresses and the intervals.
 func (n *network) startPrometheus() *prometheus {
 	n.t.Helper()
 	dir := n.t.TempDir()
@@ -83,28 +83,28 @@ func (n *network) startPrometheus() *prometheus {
 	n.must(os.WriteFile(config, []byte(strings.NewReplacer("n1.example:7003", strings.Join(targets, "\n          - "), "15s", "200ms").Replace(string(example))), 0o600))
 	address, err := freeAddresses(1)
 	n.must(err)
-	run := exec.CommandContext(n.ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address[0], "--log.level=warn")
-	run.Stdout, run.Stderr = n.t.Output(), n.t.Output()
-	n.must(run.Start())
+	cmd := exec.CommandContext(n.ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address[0], "--log.level=warn")
+	cmd.Stdout, cmd.Stderr = n.t.Output(), n.t.Output()
+	n.must(cmd.Start())
 	n.t.Cleanup(func() {
-		_ = run.Process.Kill()
-		_ = run.Wait() // it was killed
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait() // it was killed
 	})
 	return &prometheus{n, "http://" + address[0]}
 }
 
-// get asks the HTTP API of Prometheus.
+// get calls the Prometheus HTTP API and decodes the data into dst.
 func (p *prometheus) get(path string, dst any) error {
-	answer, err := http.Get(p.url + path)
+	httpResponse, err := http.Get(p.url + path)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer httpResponse.Body.Close()
 	var response struct {
 		Error string
 		Data  json.RawMessage
 	}
-	if err := json.NewDecoder(answer.Body).Decode(&response); err != nil {
+	if err := json.NewDecoder(httpResponse.Body).Decode(&response); err != nil {
 		return err
 	}
 	if response.Error != "" {
@@ -113,8 +113,8 @@ func (p *prometheus) get(path string, dst any) error {
 	return json.Unmarshal(response.Data, dst)
 }
 
-// ask returns the number of series in the result of a query.
-func (p *prometheus) ask(query string) (int, error) {
+// countSeries returns the number of series in the result of a query.
+func (p *prometheus) countSeries(query string) (int, error) {
 	var data struct{ Result []json.RawMessage }
 	err := p.get("/api/v1/query?query="+url.QueryEscape(query), &data)
 	return len(data.Result), err
@@ -123,10 +123,10 @@ func (p *prometheus) ask(query string) (int, error) {
 // awaitSeries waits until the result of a query has this number of series.
 func (p *prometheus) awaitSeries(query string, series int) {
 	p.t.Helper()
-	p.until(query, func() bool { got, err := p.ask(query); return err == nil && got == series })
+	p.until(query, func() bool { got, err := p.countSeries(query); return err == nil && got == series })
 }
 
-// sendEachKindOfCheck sends the nodes a check of each kind that the panels distinguish.
+// sendEachKindOfCheck sends one check for each category that the dashboard distinguishes.
 func (n *network) sendEachKindOfCheck() {
 	n.t.Helper()
 	n.check("n1", "ip", "203.0.113.7", 0)
@@ -157,11 +157,11 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 	n.sendEachKindOfCheck()
 	p.awaitSeries(`risknet_check_errors_total{field="payment.currency"}`, 1)
 	n.sendEachKindOfCheck()
-	stopped := "n3"
-	if n.awaitLeader() == stopped {
-		stopped = "n2"
+	killedNode := "n3"
+	if n.awaitLeader() == killedNode {
+		killedNode = "n2"
 	}
-	n.must(n.Kill(stopped))
+	n.must(n.Kill(killedNode))
 	p.awaitSeries(`up == 0`, 1)
 
 	text, err := os.ReadFile("../monitoring/dashboard.json")
@@ -179,8 +179,8 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 			queries++
 			query := strings.NewReplacer("$instance", ".*", "$__rate_interval", "1m", "$__range", "1m").Replace(target.Expr)
 			query = strings.TrimSuffix(query, " > 0") // a healthy network has no alarm
-			// An election may be in progress, and the last scrape may be older.
-			p.until(panel.Title+": "+query, func() bool { series, err := p.ask(query); return err == nil && series > 0 })
+			// Retry, because an election may be in progress or the last scrape may be too old.
+			p.until(panel.Title+": "+query, func() bool { series, err := p.countSeries(query); return err == nil && series > 0 })
 		}
 	}
 	if queries < 30 {
@@ -209,16 +209,16 @@ func (n *network) metrics(name string) string {
 	roots.AppendCertsFromPEM(ca)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots}}
 	defer transport.CloseIdleConnections()
-	answer, err := (&http.Client{Transport: transport}).Get("https://" + planned.HTTP + "/metrics")
+	httpResponse, err := (&http.Client{Transport: transport}).Get("https://" + planned.HTTP + "/metrics")
 	n.must(err)
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer httpResponse.Body.Close()
+	text, err := io.ReadAll(httpResponse.Body)
 	n.must(err)
 	return string(text)
 }
 
-// A node whose data cannot be trusted answers no checks until the other nodes have rebuilt it.
-// Afterwards its metrics show why it was away.
+// A node whose data is untrusted answers no checks until it has been rebuilt from the other nodes.
+// Afterwards, its metrics show the reason for the outage.
 func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n := start(t, 3, 3)
 	planned, err := n.planned("n3")
@@ -226,16 +226,17 @@ func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n.must(n.Kill("n3"))
 	n.must(os.RemoveAll(filepath.Join(planned.Dir, "anchor")))
 	n.restart("n3")
-	for name, raised := range map[string]int{"n1": 0, "n3": 1} {
+	for name, wantValue := range map[string]int{"n1": 0, "n3": 1} {
 		for _, alarm := range []string{"data_in_doubt", "new_life"} {
-			if line := fmt.Sprintf("risknet_alarm{alarm=%q} %d\n", alarm, raised); !strings.Contains(n.metrics(name), line) {
+			if line := fmt.Sprintf("risknet_alarm{alarm=%q} %d\n", alarm, wantValue); !strings.Contains(n.metrics(name), line) {
 				t.Errorf("the metrics of %s lack %s", name, line)
 			}
 		}
 	}
 }
 
-// wantValidAlerts fails if a rule has an error. Only the alerts that the test has caused may fire.
+// wantValidAlerts fails if an alerting rule has an error, or if an alert fires that the test did
+// not cause.
 func (p *prometheus) wantValidAlerts() {
 	p.t.Helper()
 	var data struct {
@@ -269,7 +270,7 @@ func (p *prometheus) wantValidAlerts() {
 	}
 }
 
-// The guide lists alarms, and each of them has an alerting rule.
+// Each alarm in the operations guide must have an alerting rule.
 func TestEachAlarmOfGuideHasAlert(t *testing.T) {
 	guide, err := os.ReadFile("../docs/operations.md")
 	if err != nil {
@@ -293,7 +294,7 @@ func TestEachAlarmOfGuideHasAlert(t *testing.T) {
 		}
 		rows++
 		if !slices.ContainsFunc(logTexts, func(log string) bool { return strings.Contains(cells[1], strings.TrimSpace(log)) }) {
-			t.Errorf("no alert of monitoring/alerts.yml has the words of this row under log: %s", cells[1])
+			t.Errorf("no alert in monitoring/alerts.yml has a log annotation that matches this row: %s", cells[1])
 		}
 	}
 	if rows < 30 {

@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Programs of protocols 1 and 2 stop at a record that they do not know. The network gets such a record
-// when its protocol is raised to 3 or higher. Earlier programs have raised protocols without it. The
-// next raise then adds the record, even if the protocol stays the same.
+// Raising the protocol version to 3 or higher adds a record that programs of versions 1 and 2
+// cannot read, which stops them safely. The record is an empty directory of institution codes.
+// Earlier releases raised the version without adding it. In that case the next raise adds it, even
+// if the version stays the same.
 func TestRaisedProtocolAddsRecordThatStopsOlderPrograms(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ raisedBefore, raiseTo uint32 }{
@@ -34,17 +35,17 @@ func TestRaisedProtocolAddsRecordThatStopsOlderPrograms(t *testing.T) {
 			n.wantCodesVersion(hub, 1)
 			_, err = client.RaiseProtocol(n.ctx, hub, twoKeys, c.raiseTo)
 			if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Receipt.Result != risk.NothingToDo.String() {
-				t.Errorf("protocol %d is in force, with its record, and is raised again: %v", c.raiseTo, err)
+				t.Errorf("raising to protocol %d a second time: got %v, want NothingToDo", c.raiseTo, err)
 			}
 			n.wantCodesVersion(hub, 1)
 			if network, err := hub.Network(n.ctx); err != nil || network.Protocol != c.raiseTo {
-				t.Errorf("protocol %d is in force, not %d: %v", network.GetProtocol(), c.raiseTo, err)
+				t.Errorf("got protocol %d, want %d (error: %v)", network.GetProtocol(), c.raiseTo, err)
 			}
 		})
 	}
 }
 
-// Two persons sign one draft, which has both commands.
+// If the raise needs a second signature, the draft must contain both the raise and the record.
 func TestDraftOfRaisedProtocolHasRecordThatStopsOlderPrograms(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: 2})

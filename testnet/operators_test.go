@@ -14,25 +14,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// awaitStatus reads the status of the network from a node until it is as expected.
-func (n *network) awaitStatus(from, what string, isExpected func(rows map[string]*apiv1.StatusRow) bool) {
+// awaitStatus polls the network's status at one node until isExpected returns true.
+func (n *network) awaitStatus(nodeName, description string, isExpected func(rows map[string]*apiv1.StatusRow) bool) {
 	n.t.Helper()
-	c, last := n.client(hubName, from), ""
+	c, lastStatus := n.client(hubName, nodeName), ""
 	defer func() {
 		if n.t.Failed() {
-			n.t.Logf("%s: the last status was%s", what, last)
+			n.t.Logf("%s: the last status was%s", description, lastStatus)
 		}
 	}()
-	n.until(what, func() bool {
+	n.until(description, func() bool {
 		list, err := c.Status(n.ctx)
 		if err != nil {
 			return false
 		}
 		rows := map[string]*apiv1.StatusRow{}
-		last = ""
+		lastStatus = ""
 		for _, row := range list {
 			rows[row.Name] = row
-			last += "\n" + row.Name + " " + row.Role + " " + strings.Join(row.Alarms, "; ")
+			lastStatus += "\n" + row.Name + " " + row.Role + " " + strings.Join(row.Alarms, "; ")
 		}
 		return isExpected(rows)
 	})
@@ -42,7 +42,7 @@ func hasAlarm(row *apiv1.StatusRow, text string) bool {
 	return row != nil && strings.Contains(strings.Join(row.Alarms, "\n"), text)
 }
 
-func leaderOf(rows map[string]*apiv1.StatusRow) string {
+func findLeader(rows map[string]*apiv1.StatusRow) string {
 	for name, row := range rows {
 		if row.Role == "leader" {
 			return name
@@ -63,21 +63,21 @@ func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 		}}
 	}})
 	leader := ""
-	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = leaderOf(rows); return leader != "" })
+	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = findLeader(rows); return leader != "" })
 	fullNode.Store(&leader)
 	n.awaitStatus("n1", "another node leads, and the status has the alarm", func(rows map[string]*apiv1.StatusRow) bool {
-		return leaderOf(rows) != "" && leaderOf(rows) != leader && hasAlarm(rows[leader], "anchor is full: 4096 bytes are free")
+		return findLeader(rows) != "" && findLeader(rows) != leader && hasAlarm(rows[leader], "anchor is full: 4096 bytes are free")
 	})
 	fullNode.Store(nil)
 	n.awaitStatus("n1", "the alarm has ended", func(rows map[string]*apiv1.StatusRow) bool { return len(rows[leader].Alarms) == 0 })
 }
 
-// startWithClocks starts a network, and returns a function that sets the clock of a node wrong.
+// startWithClocks starts a network, and returns a function that skews a node's clock.
 func startWithClocks(t *testing.T, nodes int) (n *network, setClock func(name string, offset time.Duration)) {
 	var clockOffsets sync.Map
 	tune := func(cfg *node.Config) {
 		quick(cfg)
-		cfg.Limits.SubmitWait = 2 * time.Second // a node whose clock is behind does not see what it has reported
+		cfg.Limits.SubmitWait = 2 * time.Second // a node with a slow clock does not see its own reports
 	}
 	n = startTuned(t, Options{Nodes: nodes, Voters: nodes, Tune: tune, Environment: func(name string) node.Environment {
 		return node.Environment{Now: func() time.Time {
@@ -93,10 +93,10 @@ func TestLeaderWithWrongClockIsReplaced(t *testing.T) {
 	n, setClock := startWithClocks(t, 3)
 	for _, offset := range []time.Duration{time.Hour, -time.Hour} {
 		leader := ""
-		n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = leaderOf(rows); return leader != "" })
+		n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = findLeader(rows); return leader != "" })
 		setClock(leader, offset)
 		n.awaitStatus("n1", "another node leads, and the status shows whose clock is wrong", func(rows map[string]*apiv1.StatusRow) bool {
-			return leaderOf(rows) != "" && leaderOf(rows) != leader && hasAlarm(rows[leader], "this node's clock is 1h0m0s")
+			return findLeader(rows) != "" && findLeader(rows) != leader && hasAlarm(rows[leader], "this node's clock is 1h0m0s")
 		})
 		for i, name := range n.names() { // also through the node with the wrong clock
 			if _, err := n.tryReport("member-1", name, risk.KindIP, fmt.Sprintf("203.0.%d.%d", 100+int(offset.Hours()), i)); err != nil {
@@ -108,12 +108,12 @@ func TestLeaderWithWrongClockIsReplaced(t *testing.T) {
 	}
 }
 
-// If two clocks differ, nobody knows which clock is right. So both nodes are named.
+// With only two clocks, it is unknown which one is wrong, so the alarm names both nodes.
 func TestStatusNamesBothNodesWhoseClocksDiffer(t *testing.T) {
 	t.Parallel()
 	n, setClock := startWithClocks(t, 3)
 	leader, other := "", ""
-	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = leaderOf(rows); return leader != "" })
+	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = findLeader(rows); return leader != "" })
 	for _, name := range n.names() {
 		if name != leader {
 			other = name
@@ -126,15 +126,16 @@ func TestStatusNamesBothNodesWhoseClocksDiffer(t *testing.T) {
 	}
 	setClock(leader, time.Hour)
 	n.awaitStatus(leader, "the status names both", func(rows map[string]*apiv1.StatusRow) bool {
-		return hasAlarm(rows[leaderOf(rows)], "are 1h0m0s apart")
+		return hasAlarm(rows[findLeader(rows)], "are 1h0m0s apart")
 	})
 	_, err := n.tryReport(n.institution(other), other, risk.KindIP, "203.0.113.7")
 	if err == nil || !strings.Contains(err.Error(), "are 1h0m0s apart, and there is no third clock to compare them with") {
-		t.Errorf("a report is refused with %v", err)
+		t.Errorf("got %v, want a refusal because of the clocks", err)
 	}
 }
 
-// A node may write its address differently from the hub. That does not make it a copy.
+// A node's configuration may spell its address differently than its registration. It must not be
+// mistaken for a duplicate node.
 func TestNodeWithOtherSpellingOfItsAddressCanLead(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
@@ -142,11 +143,11 @@ func TestNodeWithOtherSpellingOfItsAddressCanLead(t *testing.T) {
 		cfg.Listen.Raft = strings.Replace(cfg.Listen.Raft, "127.0.0.1", "localhost", 1)
 	}})
 	firstLeader := ""
-	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { firstLeader = leaderOf(rows); return firstLeader != "" })
+	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { firstLeader = findLeader(rows); return firstLeader != "" })
 	n.must(n.Kill(firstLeader))
 	name := n.names()[0]
 	n.awaitStatus(name, "another node leads, and there is no alarm", func(rows map[string]*apiv1.StatusRow) bool {
-		newLeader := leaderOf(rows)
+		newLeader := findLeader(rows)
 		return newLeader != "" && newLeader != firstLeader && len(rows[newLeader].Alarms) == 0
 	})
 	n.report(n.institution(name), name, risk.KindIP, "203.0.113.7")

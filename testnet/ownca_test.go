@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// openssl is an institution's own CA that uses the program openssl.
+// openssl is an institution's private CA, implemented with the openssl command.
 type openssl struct {
 	t   *testing.T
 	dir string
@@ -29,13 +29,13 @@ func newOpenssl(t *testing.T) *openssl {
 	return o
 }
 
-// run runs openssl. Words are separated by spaces; the further arguments may have spaces.
-func (o *openssl) run(words string, arguments ...string) {
+// run runs openssl with the space-separated fields, followed by arguments that may contain spaces.
+func (o *openssl) run(fields string, arguments ...string) {
 	o.t.Helper()
-	command := exec.Command("openssl", append(strings.Fields(words), arguments...)...)
+	command := exec.Command("openssl", append(strings.Fields(fields), arguments...)...)
 	command.Dir = o.dir
 	if output, err := command.CombinedOutput(); err != nil {
-		o.t.Fatalf("openssl %s: %v: %s", words, err, output)
+		o.t.Fatalf("openssl %s: %v: %s", fields, err, output)
 	}
 }
 
@@ -53,8 +53,8 @@ func (o *openssl) issueCertificate(name, subject string) tls.Certificate {
 	return pair
 }
 
-// A program has a certificate from its institution's own CA. The institution's node lets it do
-// everything that its role allows, over gRPC, HTTP and Redis. Other nodes refuse the certificate.
+// A client has a certificate from its institution's private CA. That institution's node grants it
+// the full access of its role over gRPC, HTTP and Redis. Other nodes refuse the certificate.
 func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
 	t.Parallel()
 	ownCA := newOpenssl(t)
@@ -74,15 +74,15 @@ func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
 		for _, row := range node.Permissions() {
 			if row.Door == "raft" {
 				if err := ownNode.raft(); err == nil {
-					t.Errorf("%s is let in at the port of raft", role)
+					t.Errorf("%s was admitted on the Raft port", role)
 				}
 				continue
 			}
 			ownNode.wantAccess(n.ctx, row.Door, row.Extent(role).String() != "–")
 		}
-		for _, door := range []string{"/risknet.v1.Registry/Network", "GET /livez", "the Redis door", "raft"} {
-			if err := otherNode.try(n.ctx, door); err == nil {
-				t.Errorf("%s is let in at %s of another institution", role, door)
+		for _, endpoint := range []string{"/risknet.v1.Registry/Network", "GET /livez", "the Redis door", "raft"} {
+			if err := otherNode.try(n.ctx, endpoint); err == nil {
+				t.Errorf("%s was admitted to %s on another institution's node", role, endpoint)
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
 	var q client.Question
 	n.must(q.Set("payee.device", "stolen"))
 	if answer, err := a.Check(n.ctx, &q); err != nil || !answer.Listed {
-		t.Errorf("a payment system with such a certificate: %v, %v", answer, err)
+		t.Errorf("check with a certificate from the private CA: got %v, %v; want a listed subject", answer, err)
 	}
 
 	n.must(os.WriteFile(ownCA.file("own.pem"), newOpensslCA(t), 0o600))

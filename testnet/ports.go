@@ -8,9 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// The ports are below the range from which the kernel takes ports for outgoing connections (32768
-// and up on Linux), so that no connection of another program takes a port between the plan and the
-// start.
+// Test networks use ports below the kernel's ephemeral range (32768 and up on Linux). Otherwise an
+// outgoing connection could take a port after it was chosen and before the node listens on it.
 const (
 	firstPort  = 15_000
 	lastPort   = 32_000
@@ -24,11 +23,14 @@ var (
 	triedPorts  atomic.Int32 // counts the ports that were tried
 )
 
-// reserveWindow returns the first port of a range that no other process uses for its plans. The process listens on
-// that port until it ends, to reserve the range. Otherwise two test networks that are made at the same time
-// could plan the same port, because nobody listens on it before the nodes start. The nodes of a network outlive
-// the process that planned it, so a range in which somebody listens is not taken either: one of its nodes may be
-// down for a moment. The listener is returned, too, because Go closes a listener to which nothing refers any more.
+// reserveWindow reserves a range of windowSize ports for this process, and returns its first port.
+// The reservation is a listener on that port. Without it, two processes could choose the same free
+// port before either has started its nodes.
+//
+// Nodes can outlive the process that reserved their range, and may be down temporarily. So
+// reserveWindow prefers a range without any listener.
+//
+// The listener is returned only to keep the garbage collector from closing it.
 var reserveWindow = sync.OnceValues(func() (int, net.Listener) {
 	firstWindow := rand.IntN(windowCount)
 	for _, isAcceptable := range []func(window int) bool{isUnusedWindow, acceptAnyWindow} {
@@ -44,7 +46,7 @@ var reserveWindow = sync.OnceValues(func() (int, net.Listener) {
 			_ = reservation.Close()
 		}
 	}
-	return firstPort + firstWindow*windowSize, nil // there are more processes than windows, so they share a window
+	return firstPort + firstWindow*windowSize, nil // all windows are taken, so share one
 })
 
 // isUnusedWindow reports whether nobody listens in a range, apart from its first port.
@@ -61,8 +63,8 @@ func isUnusedWindow(window int) bool {
 
 func acceptAnyWindow(int) bool { return true }
 
-// freeAddresses returns addresses with ports that nobody listens on. It tries the ports of the range
-// in turn, so that it does not soon return the port of a node that is down for a moment.
+// freeAddresses returns n addresses with free ports. It cycles through the range, to avoid reusing
+// the port of a node that is temporarily down.
 func freeAddresses(n int) ([]string, error) {
 	var addresses []string
 	window, _ := reserveWindow()
@@ -74,7 +76,7 @@ func freeAddresses(n int) ([]string, error) {
 		if err != nil {
 			continue // the port is taken
 		}
-		defer listener.Close() // after the last port is found, so that none is returned twice
+		defer listener.Close() // keep it open, so that no port is returned twice
 		addresses = append(addresses, listener.Addr().String())
 	}
 	return nil, fmt.Errorf("find %d free ports from %d to %d on 127.0.0.1: too many are taken; end the programs that use them", n, window, window+windowSize)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Nobody listens on the planned ports before the nodes start, so only the plans can keep them apart.
+// Chosen ports stay free until the nodes start, so freeAddresses itself must avoid returning them
+// twice.
 func TestTwoPlansShareNoPort(t *testing.T) {
 	first, err := freeAddresses(40)
 	if err != nil {
@@ -17,13 +18,13 @@ func TestTwoPlansShareNoPort(t *testing.T) {
 	}
 	for _, address := range first {
 		if slices.Contains(second, address) {
-			t.Errorf("both plans have %s", address)
+			t.Errorf("both calls returned %s", address)
 		}
 	}
 	window, _ := reserveWindow()
 	if listener, err := listenOn(window); err == nil {
 		_ = listener.Close()
-		t.Errorf("another process can plan in the window from port %d on", window)
+		t.Errorf("the window at port %d is not reserved", window)
 	}
 }
 
@@ -32,12 +33,12 @@ func TestNoPlanUsesTheRangeOfNodesThatRun(t *testing.T) {
 	if !isUnusedWindow(window) {
 		t.Skip("another program listens in this range")
 	}
-	node, err := listenOn(window + 7)
+	nodeListener, err := listenOn(window + 7)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer node.Close()
+	defer nodeListener.Close()
 	if isUnusedWindow(window) {
-		t.Errorf("another program listens on port %d, and the range from %d on counts as unused", window+7, window)
+		t.Errorf("port %d is in use, but the window at %d counts as unused", window+7, window)
 	}
 }

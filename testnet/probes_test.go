@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// If a node loses contact with the others, a load balancer on its machine sends payments elsewhere.
-// The service manager does not restart the node.
+// An isolated node must fail /readyz, so that load balancers avoid it. It must still pass /livez,
+// so that the service manager does not restart it.
 func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 	t.Parallel()
 	const probe = "127.0.0.1:7005"
@@ -28,25 +28,25 @@ func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 			}
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err == nil {
-				opened := l.Addr().String()
-				probeAddress.Store(&opened)
+				actualAddress := l.Addr().String()
+				probeAddress.Store(&actualAddress)
 			}
 			return l, err
 		}}
 	}})
 	status := func(path string) int {
-		answer, err := http.Get("http://" + *probeAddress.Load() + path)
+		response, err := http.Get("http://" + *probeAddress.Load() + path)
 		n.must(err)
-		n.must(answer.Body.Close())
-		return answer.StatusCode
+		n.must(response.Body.Close())
+		return response.StatusCode
 	}
-	n.until("n3 is in touch", func() bool { return status("/livez") == 200 && status("/readyz") == 200 })
+	n.until("n3 is connected", func() bool { return status("/livez") == 200 && status("/readyz") == 200 })
 	n.must(n.Kill("n1"))
 	n.must(n.Kill("n2"))
-	n.until("n3 is out of touch", func() bool { return status("/readyz") == 503 })
+	n.until("n3 is isolated", func() bool { return status("/readyz") == 503 })
 	if code := status("/livez"); code != 200 {
-		t.Errorf("/livez returns %d while n3 is out of touch", code)
+		t.Errorf("/livez returns %d while n3 is isolated", code)
 	}
 	n.must(n.Start("n1"))
-	n.until("n3 is in touch again", func() bool { return status("/readyz") == 200 })
+	n.until("n3 is connected again", func() bool { return status("/readyz") == 200 })
 }

@@ -26,7 +26,7 @@ func (n *network) checkLargePayment(name string, size uint64) string {
 	return answer.Advice
 }
 
-// hubAuthors returns an author with one key of the hub, and an author with two keys.
+// hubAuthors returns two signers of hub commands: one with a single key and one with both keys.
 func (n *network) hubAuthors() (oneKey, twoKeys *client.Author) {
 	n.t.Helper()
 	twoKeys, err := client.NewAuthor(n.ctx, n.client("hub", ""))
@@ -36,8 +36,8 @@ func (n *network) hubAuthors() (oneKey, twoKeys *client.Author) {
 	return &single, twoKeys
 }
 
-// The protocol is raised to 5 while one node is down and rule sets are replaced. Nothing changes
-// before that, and all nodes reach the same state.
+// The protocol version is raised to 5 while one node is down and rule sets are being replaced. The
+// new features must be unavailable before the raise, and all nodes must reach the same state.
 func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Protocol: 4})
@@ -52,10 +52,10 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	_, err := client.ActivateRules(n.ctx, oneKey, secondVersion)
 	n.must(err)
 	if got := n.checkLargePayment("n1", 0); got != "deny" {
-		t.Fatalf("the advice is %s", got)
+		t.Fatalf("got advice %s, want deny", got)
 	}
 	if _, err = client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", time.Hour); err == nil {
-		t.Error("protocol 4 turned a rule off")
+		t.Error("turning a rule off succeeded under protocol 4")
 	}
 
 	n.must(n.Kill("n3"))
@@ -64,11 +64,11 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	thirdVersion := publishRules(3)
 	_, err = client.ActivateRules(n.ctx, oneKey, thirdVersion)
 	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Receipt.Result != risk.NeedsCosigner.String() {
-		t.Errorf("one key put a new rule set in force: %v", err)
+		t.Errorf("activating with one key: got %v, want NeedsCosigner", err)
 	}
 	_, err = client.ActivateRules(n.ctx, twoKeys, thirdVersion)
 	n.must(err)
-	_, err = client.RestoreRules(n.ctx, oneKey, thirdVersion, secondVersion) // this rule set was active before the protocol was raised
+	_, err = client.RestoreRules(n.ctx, oneKey, thirdVersion, secondVersion) // this rule set was active before the raise
 	n.must(err)
 	receipt, err := client.TurnRuleOff(n.ctx, oneKey, secondVersion, "stop-large", time.Hour)
 	n.must(err)
@@ -89,7 +89,7 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	n.must(err)
 	for _, row := range rows {
 		if row.Size != receipt.Leaf+1 || string(row.Digest) != string(rows[0].Digest) || string(row.Root) != string(rows[0].Root) {
-			t.Errorf("%s has another state: %v", row.Name, row)
+			t.Errorf("%s has a different state: %v", row.Name, row)
 		}
 	}
 }

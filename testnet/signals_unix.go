@@ -11,5 +11,6 @@ const (
 
 func kill(pid int, s syscall.Signal) error { return syscall.Kill(pid, s) }
 
-// newSession starts a node in its own session, so that it continues when the terminal is closed.
+// newSession returns attributes that start a process in its own session, so that it survives
+// closing the terminal.
 func newSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

@@ -7,7 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// signRules read a fact that earlier releases do not know.
+// signRules reads payer.signs_7d, the number of recent signs of a stolen card, which earlier
+// releases do not support.
 const signRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}

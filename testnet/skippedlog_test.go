@@ -16,8 +16,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// emptyState stops a node, and leaves its data as release 13a3970 would in a network that was
-// founded under protocol 3. The log is complete. The state counts as up to date, but is empty.
+// emptyState stops a node and simulates the damage that release 13a3970 causes in a network founded
+// under protocol 3. That release skips the entries that it cannot read. The Raft log is complete,
+// and the state claims to be up to date but is empty.
 func (n *network) emptyState(name string) {
 	n.t.Helper()
 	_, lastIndex := n.Node(name).Log()
@@ -61,8 +62,8 @@ func TestNodeAppliesLogThatOlderProgramSkipped(t *testing.T) {
 	n.hasWholeLedger("n3")
 }
 
-// The log of such a node may have been truncated. Then its alarm names the remedy, and the remedy
-// works.
+// If the Raft log has been truncated too, the node cannot repair itself. Its alarm must describe a
+// remedy that works.
 func TestNodeReportsWhatToDoWithoutLogThatOlderProgramSkipped(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func (n *network) configOf(name string) node.Config {
+func (n *network) loadConfig(name string) node.Config {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	n.must(err)
@@ -23,9 +23,9 @@ func (n *network) configOf(name string) node.Config {
 	return cfg
 }
 
-// A network is recovered with n1, and the other nodes start with their old data. Alone, n2 cannot know
-// that n1 is the leader. With n3 it has a majority of the old network, so there are two networks. All
-// nodes report what to do, and that solves the problem.
+// A network is recovered from n1 alone, and then the other nodes start with their old data. n2
+// alone cannot confirm n1 as the leader. n2 and n3 together form a majority of the old network,
+// which causes a split brain. All nodes must report a remedy that works.
 func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)
@@ -33,7 +33,7 @@ func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Kill(name))
 	}
-	_, err := node.Recover(n.ctx, n.configOf("n1"), slog.New(slog.DiscardHandler))
+	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.restart("n1")
 	hasRemedy := func(row *apiv1.StatusRow, text string) bool {
@@ -55,11 +55,11 @@ func TestOldVotersOfRecoveredNetworkReportWhatToDo(t *testing.T) {
 	})
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))
-	if _, err := node.Recover(n.ctx, n.configOf("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network lives") {
+	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network lives") {
 		t.Errorf("a third network was created beside a running one: %v", err)
 	}
 	for _, name := range []string{"n2", "n3"} {
-		info, err := node.Rejoin(n.ctx, n.configOf(name))
+		info, err := node.Rejoin(n.ctx, n.loadConfig(name))
 		if err != nil || info.Commands != 0 {
 			t.Fatalf("%s joins again: %+v, %v", name, info, err)
 		}
@@ -91,13 +91,13 @@ func (l *logBuffer) has(text string) bool {
 	return strings.Contains(l.text.String(), text)
 }
 
-// After the network was recovered, a voter comes back with an older backup, and the third node is
-// lost. Too few nodes are left to rebuild the voter. So it reports what to do, and that works.
+// After a recovery, one voter returns with old data and the third node is lost. Too few nodes
+// remain to rebuild the voter automatically, so it must report a remedy that works.
 func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n := start(t, 3, 3)
 	n.must(n.Kill("n2"))
-	data, older := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
-	n.copy(data, older)
+	data, oldData := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
+	n.copy(data, oldData)
 	n.restart("n2")
 	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)
 	n.awaitEqualRoots()
@@ -105,8 +105,8 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 		n.must(n.Kill(name))
 	}
 	n.must(os.RemoveAll(data))
-	n.copy(older, data)
-	_, err := node.Recover(n.ctx, n.configOf("n1"), slog.New(slog.DiscardHandler))
+	n.copy(oldData, data)
+	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.restart("n1")
 
@@ -114,14 +114,14 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	defer stop()
 	log, done := &logBuffer{}, make(chan error, 1)
 	go func() {
-		done <- node.Serve(ctx, n.configOf("n2"), node.Environment{}, slog.New(slog.NewTextHandler(log, nil)), nil)
+		done <- node.Serve(ctx, n.loadConfig("n2"), node.Environment{}, slog.New(slog.NewTextHandler(log, nil)), nil)
 	}()
 	n.until("n2 reports what to do", func() bool { return log.has("risknet node rejoin --config node.yaml --yes") })
 	stop()
 	if err := <-done; err == nil {
-		t.Error("a node in doubt ends without a reason")
+		t.Error("Serve returned nil for a node with untrusted data, want an error")
 	}
-	_, err = node.Rejoin(n.ctx, n.configOf("n2"))
+	_, err = node.Rejoin(n.ctx, n.loadConfig("n2"))
 	n.must(err)
 	n.restart("n2")
 	n.awaitEqualRoots()

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Before a network has raised its protocol, a reporter can take back an import only by lifting its new
-// listings as errors. Each of them counts against the reporter.
+// Under protocol versions without undo, an import can be retracted only by lifting its listings as
+// errors. Each of these counts against the reporter's reputation.
 func TestImportIsLiftedAsErrorsBeforeUndoProtocol(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 1, Tune: quick, Protocol: client.UndoProtocol - 1})
@@ -20,7 +20,7 @@ func TestImportIsLiftedAsErrorsBeforeUndoProtocol(t *testing.T) {
 	plan, err := hub.PlanUndo(n.ctx, client.UndoRange{Reporter: author.Reporter, From: wrongImport.From, To: wrongImport.Size}, nil)
 	n.must(err)
 	if earlier.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
-		t.Fatalf("%+v", plan)
+		t.Fatalf("got plan %+v, want 2 new listings", plan)
 	}
 	undo := client.UndoRun{To: author}
 	_, err = undo.Undo(n.ctx, plan, false)
@@ -31,7 +31,7 @@ func TestImportIsLiftedAsErrorsBeforeUndoProtocol(t *testing.T) {
 	result, err := lift.EndAsErrors(n.ctx, plan)
 	n.must(err)
 	if result.Ended != 2 {
-		t.Errorf("%+v", result)
+		t.Errorf("got %+v, want 2 ended listings", result)
 	}
 	secondPlan, err := hub.PlanUndo(n.ctx, client.UndoRange{Reporter: author.Reporter, From: wrongImport.From, To: wrongImport.Size}, nil)
 	n.must(err)

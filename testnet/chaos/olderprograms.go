@@ -15,11 +15,11 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// releases are the commits of earlier releases, with the newest protocol that each applies.
+// releases maps the commit of each earlier release to the newest protocol version that it supports.
 var releases = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
 
-// canBuildReleases returns an error if it finds neither the programs of the releases nor their sources
-// in the git history.
+// canBuildReleases returns an error if neither the binaries nor the sources of the releases are
+// available.
 func canBuildReleases() error {
 	for _, commit := range slices.Sorted(maps.Keys(releases)) {
 		if dir := os.Getenv("RISKNET_CHAOS_RELEASES"); dir != "" {
@@ -33,35 +33,35 @@ func canBuildReleases() error {
 	return nil
 }
 
-// buildReleases provides the programs of the releases. If RISKNET_CHAOS_RELEASES names no directory
-// with them, it builds them from the sources in the git history.
+// buildReleases builds the earlier releases from the git history, unless RISKNET_CHAOS_RELEASES
+// points to prebuilt binaries.
 func buildReleases(ctx context.Context, r *rig, _ *setting) (func(), error) {
 	r.released = os.Getenv("RISKNET_CHAOS_RELEASES")
 	if r.released != "" {
 		return nil, nil
 	}
 	r.released = filepath.Join(r.dir, "releases")
-	undo := func() { _ = os.RemoveAll(r.released) }
+	cleanup := func() { _ = os.RemoveAll(r.released) }
 	for commit := range releases {
 		build := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
 			`mkdir -p "$1/src-$2" && git -C "$(git rev-parse --show-toplevel)" archive "$2" | tar -x -C "$1/src-$2"
 			go build -C "$1/src-$2" -buildvcs=false -o "$1/$2" ./cmd/risknet`, "build", r.released, commit)
 		if text, err := build.CombinedOutput(); err != nil {
-			return undo, fmt.Errorf("build %s: %w: %s", commit, err, text)
+			return cleanup, fmt.Errorf("build %s: %w: %s", commit, err, text)
 		}
 	}
-	return undo, nil
+	return cleanup, nil
 }
 
-// startOlderProgram raises the protocol, and starts the program of an older release on the data of any
-// node. The release does not know the protocol, so it must never become ready.
+// startOlderProgram raises the protocol version, and then starts an older release on a random
+// node's data. The release does not support that version, so it must never become ready.
 func startOlderProgram(ctx context.Context, r *rig) error {
 	protocol, err := r.raiseProtocol(ctx)
 	if err != nil {
 		return err
 	}
-	older := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
-	program, name := older[r.dice.IntN(len(older))], r.any()
+	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
+	program, name := olderReleases[r.dice.IntN(len(olderReleases))], r.any()
 	r.strike(name)
 	if err := r.Stop(name); err != nil {
 		return err
@@ -84,8 +84,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	return r.begin(ctx, name)
 }
 
-// raiseProtocol raises the protocol of the network to 7, and in some later runs to 8. It returns the protocol in force.
-// After some runs under protocol 8, the next run begins with a new network.
+// raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
+// the new version. At version 8 it sometimes requests a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.asks["n1"]
 	network, err := hub.Network(ctx)

@@ -15,11 +15,10 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// recoverOldBackup deletes the data of all voters. Then it recovers the network from a backup that
-// is older than the data of the nodes without a vote. These nodes have every acknowledged command,
-// so no command may be lost.
+// recoverOldBackup deletes the data of all voters, and then recovers the network from an old
+// backup. The non-voting nodes still have every acknowledged command, so none may be lost.
 func recoverOldBackup(ctx context.Context, r *rig) error {
-	first, err := r.Node(r.names()[0])
+	firstNode, err := r.Node(r.names()[0])
 	if err != nil {
 		return err
 	}
@@ -36,35 +35,35 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	if err := r.loseVoters(ctx); err != nil {
 		return err
 	}
-	if text, err := r.runRisknet("node", "restore", "--config", first.Config, backup); err != nil {
+	if text, err := r.runRisknet("node", "restore", "--config", firstNode.Config, backup); err != nil {
 		return fmt.Errorf("restore: %w: %s", err, text)
 	}
-	text, err := r.runRisknet("cluster", "recover", "--config", first.Config, "--yes")
+	text, err := r.runRisknet("cluster", "recover", "--config", firstNode.Config, "--yes")
 	if err == nil || !strings.Contains(text, "--fetch-from") {
 		return fmt.Errorf("the recovery from an old backup does not name a node that holds more: %v: %s", err, text)
 	}
 	_, rest, _ := strings.Cut(text, "--fetch-from ")
 	source, _, _ := strings.Cut(rest, " ")
-	// The command may crash while it replaces the state, and is repeated then.
-	point := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.dice.IntN(3)]
-	if err := r.twice(point, "cluster", "recover", "--config", first.Config, "--yes", "--fetch-from", source); err != nil {
+	// Crash the command while it replaces the state, and then run it again.
+	crashPoint := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.dice.IntN(3)]
+	if err := r.twice(crashPoint, "cluster", "recover", "--config", firstNode.Config, "--yes", "--fetch-from", source); err != nil {
 		return err
 	}
-	if err := r.begin(ctx, first.Name); err != nil {
+	if err := r.begin(ctx, firstNode.Name); err != nil {
 		return err
 	}
 	return r.begin(ctx, r.names()[1:r.voters]...)
 }
 
-// loseVoters kills all voters and deletes their data. It kills the leader last, when the nodes without
-// a vote have everything that the leader has acknowledged.
+// loseVoters kills all voters and deletes their data. It kills the leader last, after the
+// non-voters have caught up with it.
 func (r *rig) loseVoters(ctx context.Context) error {
 	leader, err := r.leader(ctx)
 	if err != nil {
 		return err
 	}
-	voters, witnesses := r.names()[:r.voters], r.names()[r.voters:]
-	r.strike(r.names()...) // without a leader, the data of all other nodes gets stale
+	voters, nonVoters := r.names()[:r.voters], r.names()[r.voters:]
+	r.strike(r.names()...) // all nodes become stale without a leader
 	if err := r.kill(others(voters, leader)...); err != nil {
 		return err
 	}
@@ -75,7 +74,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for _, name := range witnesses {
+		for _, name := range nonVoters {
 			if status, err := r.ask(catchUpCtx, name); err != nil || status.Size < leaderStatus.Size {
 				return errors.Join(err, fmt.Errorf("%s lacks leaves that %s has", name, leader))
 			}
@@ -104,7 +103,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 	return nil
 }
 
-// runRisknet runs a command of the program, and returns its whole output.
+// runRisknet runs the program and returns its combined output.
 func (r *rig) runRisknet(args ...string) (string, error) {
 	text, err := exec.Command(r.program, args...).CombinedOutput()
 	return strings.TrimSpace(string(text)), err

@@ -5,20 +5,19 @@ import (
 	"time"
 )
 
-// addSealingKey makes a sealing key for an institution, and adds it to the profile.
+// addSealingKey creates an encryption (sealing) key for an institution and adds it to the profile.
 func (s *releaseScript) addSealingKey(profile string) {
 	s.run(profile, "", "key", "seal", "--out", s.networkPath("profiles", profile+".seal"))
 	file := s.networkPath("profiles", profile+".yaml")
-	s.edit(file, file, func(fields map[string]any) { fields["sealing_keys"] = []string{profile + ".seal"} })
+	s.editYAML(file, file, func(fields map[string]any) { fields["sealing_keys"] = []string{profile + ".seal"} })
 }
 
-// fileComplaints files complaints about listings. One waits for an answer. The others are answered,
-// decided or closed.
+// fileComplaints files complaints about listings and leaves them in different states.
 func (s *releaseScript) fileComplaints() {
-	paperFile := s.write("paper.txt", "fixture")
+	paperFile := s.writeFile("paper.txt", "fixture")
 	openComplaint := func(ground string) string {
 		listing := s.reportDevice("fixture-disputed-" + ground)
-		opened := s.read(s.run("third", "", "complaint", "open", "--own", "--listing", listing, "--ground", ground, "--note", "fixture 示例", "--paper", paperFile))
+		opened := s.parseReply(s.run("third", "", "complaint", "open", "--own", "--listing", listing, "--ground", ground, "--note", "fixture 示例", "--paper", paperFile))
 		if s.err == nil && len(opened.Complaints) != 1 {
 			s.err = fmt.Errorf("no complaint was opened about %s", listing)
 		}
@@ -31,13 +30,13 @@ func (s *releaseScript) fileComplaints() {
 	s.run("member-1", "", "complaint", "answer", openComplaint("not_me"), "--ask-papers", "--note", "fixture")
 	s.run("member-1", "", "complaint", "answer", openComplaint("cured"), "--confirm", "not_cured", "--note", "fixture")
 	s.run("member-1", "", "complaint", "answer", openComplaint("identity_stolen"), "--concede")
-	decided := openComplaint("wrong_facts")
-	s.run("member-1", "", "complaint", "answer", decided, "--confirm", "facts_checked", "--note", "fixture")
-	s.run("hub", "", "complaint", "decide", decided, "--at-most", "observe", "--note", "fixture")
+	decidedComplaint := openComplaint("wrong_facts")
+	s.run("member-1", "", "complaint", "answer", decidedComplaint, "--confirm", "facts_checked", "--note", "fixture")
+	s.run("hub", "", "complaint", "decide", decidedComplaint, "--at-most", "observe", "--note", "fixture")
 
 	holidayStart := time.Now().AddDate(0, 0, 40)
 	s.run("hub", "", "complaint", "closed", holidayStart.Format(time.DateOnly)+".."+holidayStart.AddDate(0, 0, 7).Format(time.DateOnly))
-	erased := s.reportDevice("fixture-erased", "--note", "fixture")
-	s.run("member-1", "", "list", "lift", erased)
-	s.run("hub", "", "complaint", "erase", "--listing", erased, "--yes")
+	erasedListing := s.reportDevice("fixture-erased", "--note", "fixture")
+	s.run("member-1", "", "list", "lift", erasedListing)
+	s.run("hub", "", "complaint", "erase", "--listing", erasedListing, "--yes")
 }

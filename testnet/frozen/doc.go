@@ -1,18 +1,18 @@
-// Command frozen saves the data that a released program has stored. A test then opens the data with every
-// later program. These commands freeze a release:
+// Command frozen records the data that a released version of risknet stores, so that tests can open it with every
+// later version. These commands freeze a release:
 //
 //	go build -o /tmp/risknet ./cmd/risknet        # in the tree of the release
 //	go run ./testnet/frozen -program /tmp/risknet -release NAME
 //
-// The released program runs a network of one node, and uses as many of its features as possible. For a
-// while there is also the node of a second institution. Then the program checks each line of
+// The released program runs a one-node network and exercises as many features as possible. For a
+// while, a second institution's node takes part too. Then the program checks each line of
 // spellings.tsv. The result is in testdata/NAME:
 //
-//	release.json       the time of the survey, the last alert, and the last acknowledged reports
+//	release.json       the time of the recording, the last alert, and the last acknowledged reports
 //	asked.ndjson       each identifier as it was typed, with the answers
-//	survey.ndjson.gz   everything else that can be read of its state
+//	survey.ndjson.gz   the rest of the node's readable state
 //	network.tar.gz     keys, certificates, profiles and the node's configuration
-//	stopped.tar.gz     data and anchor of the node after a clean end
+//	stopped.tar.gz     the node's data and anchor directories after a clean shutdown
 //	killed.tar.gz      the same after SIGKILL, while clients were reporting
 //	backup.gz          a backup of the node
 //

@@ -10,38 +10,37 @@ import (
 	"strings"
 )
 
-// CheckedIdentifier is the answer of the released program about one identifier.
+// CheckedIdentifier records the released program's answer for one identifier.
 type CheckedIdentifier struct {
-	Kind string `json:"kind"`
-	Text string `json:"typed"` // as a person or a system wrote it
-	// TransactionID is the transaction id of the check, as in the node's journal.
+	Kind          string `json:"kind"`
+	Text          string `json:"typed"` // as a person or a system wrote it
 	TransactionID string `json:"payment"`
-	// IsRefused means that the program does not accept Text as an identifier of this kind.
+	// IsRefused is set if the program refused Text as malformed.
 	IsRefused bool   `json:"refused,omitempty"`
 	Advice    string `json:"advice,omitempty"`
 	Listed    bool   `json:"listed,omitempty"`
-	// ReasonListings has the listings that the check returned as reasons.
+	// ReasonListings contains the ids of the listings that the check gave as reasons.
 	ReasonListings []string `json:"named,omitempty"`
-	// OwnListings has all listings of the identifier itself, in any state. RelatedListings has the listings of its
-	// prefixes and parents.
+	// OwnListings contains the ids of all listings of the identifier itself, in any state.
+	// RelatedListings contains those of enclosing IP ranges and domains.
 	OwnListings     []string `json:"own,omitempty"`
 	RelatedListings []string `json:"around,omitempty"`
 }
 
-// subject is one identifier in all spellings that people and systems use for it.
+// subject is one identifier in all its spellings.
 type subject struct {
 	Kind      string
 	Spellings []string
 }
 
-// spellings has a line for each spelling: the kind, a tab and a JSON string. An empty line separates two
-// subjects. All are made up, with check digits that are right.
+// spellings has one line per spelling: the kind, a tab and a JSON string. Empty lines separate
+// subjects. All identifiers are fictitious but have valid check digits.
 //
 //go:embed spellings.tsv
 var spellings string
 
 func readSubjects() ([]subject, error) {
-	var all []subject
+	var subjects []subject
 	for i, block := range strings.Split(strings.TrimSpace(spellings), "\n\n") {
 		var s subject
 		for line := range strings.Lines(block) {
@@ -52,12 +51,12 @@ func readSubjects() ([]subject, error) {
 			}
 			s.Kind, s.Spellings = kind, append(s.Spellings, text)
 		}
-		all = append(all, s)
+		subjects = append(subjects, s)
 	}
-	return all, nil
+	return subjects, nil
 }
 
-func kindsOf(subjects []subject) []string {
+func distinctKinds(subjects []subject) []string {
 	var kinds []string
 	for _, s := range subjects {
 		kinds = append(kinds, s.Kind)
@@ -66,51 +65,51 @@ func kindsOf(subjects []subject) []string {
 	return slices.Compact(kinds)
 }
 
-// checkAll asks about every spelling, and about the devices that the script has used.
+// checkAll checks every spelling, and the devices that the script used.
 func (s *releaseScript) checkAll() []CheckedIdentifier {
 	subjects, err := readSubjects()
 	if err != nil && s.err == nil {
 		s.err = err
 	}
 	subjects = append(subjects, subject{"device", slices.Concat(stateDevices, alertedDevices, []string{"fixture-excepted", "fixture-by-a-quarantined-one", "fixture-unknown"})})
-	var all []CheckedIdentifier
+	var results []CheckedIdentifier
 	for _, subject := range subjects {
 		for _, text := range subject.Spellings {
 			if s.err != nil {
 				return nil
 			}
-			all = append(all, s.checkIdentifier(subject.Kind, text, fmt.Sprintf("P-%d", len(all)+1)))
+			results = append(results, s.checkIdentifier(subject.Kind, text, fmt.Sprintf("P-%d", len(results)+1)))
 		}
 	}
-	return all
+	return results
 }
 
-func (s *releaseScript) checkIdentifier(kind, text, payment string) CheckedIdentifier {
-	result := CheckedIdentifier{Kind: kind, Text: text, TransactionID: payment}
-	output, err := s.runUnchecked(tellerName, "", "check", "--transaction-id", payment, "--subject", kind+"="+text)
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == wrongUsage {
+func (s *releaseScript) checkIdentifier(kind, text, transactionID string) CheckedIdentifier {
+	result := CheckedIdentifier{Kind: kind, Text: text, TransactionID: transactionID}
+	output, err := s.runUnchecked(localClientName, "", "check", "--transaction-id", transactionID, "--subject", kind+"="+text)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitUsage {
 		result.IsRefused = true
 		return result
 	}
 	if s.err = err; err != nil {
 		return result
 	}
-	answer := s.read(output)
-	found := s.read(s.run(tellerName, "", "list", "get", "--kind", kind, "--", text))
+	answer := s.parseReply(output)
+	lookup := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", kind, "--", text))
 	result.Advice, result.Listed = answer.Advice, answer.Listed
 	for _, reason := range answer.Reasons {
 		if reason.Listing != "" { // otherwise the reason is a rule
 			result.ReasonListings = append(result.ReasonListings, reason.Listing)
 		}
 	}
-	for _, l := range found.Listings {
+	for _, l := range lookup.Listings {
 		result.OwnListings = append(result.OwnListings, l.ID)
 	}
-	for _, l := range found.Around {
+	for _, l := range lookup.Around {
 		result.RelatedListings = append(result.RelatedListings, l.ID)
 	}
 	return result
 }
 
-// wrongUsage is the exit status with which the program refuses an argument.
-const wrongUsage = 2
+// exitUsage is the program's exit status for an invalid argument.
+const exitUsage = 2

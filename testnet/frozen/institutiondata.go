@@ -4,16 +4,16 @@ import (
 	"time"
 )
 
-// neighbourCode is the code under which the neighbour's merchants are known.
+// neighbourCode is the acquirer code of the second institution.
 const neighbourCode = "0188"
 
-// addInstitutionCodes adds codes to the directory of institution codes.
 func (s *releaseScript) addInstitutionCodes() {
 	s.run("hub", "", "institution", "code", "add", neighbourCode, neighbourName, "示例", "--kind", "merchant,terminal")
 	s.run("hub", "", "institution", "code", "add", "0189", "--kind", "merchant")
 }
 
-// makePermits creates a permit in each possible state. The neighbour's request already waits.
+// makePermits creates a product permit in each state. The pending request comes from
+// sendRequestsToHub.
 func (s *releaseScript) makePermits() {
 	until := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
 	s.run("hub", "", "permit", "product", "fixture", "--name", "Fixture", "--name-zh", "示例")
@@ -23,7 +23,7 @@ func (s *releaseScript) makePermits() {
 	s.run("hub", "", "permit", "revoke", "--product", "pay_score", "--acquirer", "0189", "--reason", "fraud_too_high", "--yes")
 }
 
-// reportCases reports records with several identifiers. Two records have the same person.
+// reportCases reports two records with several identifiers each. They share one person.
 func (s *releaseScript) reportCases() {
 	s.run("member-1", `merchant,company,person,phone,note
 0188/4711,91350100M000100Y43,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
@@ -32,51 +32,50 @@ func (s *releaseScript) reportCases() {
 		"--column", "person=person", "--column", "phone=phone", "--column", "note=note", "-")
 }
 
-// Identifiers of a payer whose identity was verified, and a listed address for which a check asks to
-// verify the payer.
+// identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedAddress is
+// an IP address whose listing would otherwise require verifying the payer.
 const (
 	identifiedPhone  = "+86 137 0013 7000"
 	identifiedDevice = "fixture-identified"
 	listedAddress    = "192.0.2.7"
 )
 
-// recordFindings records findings of institutions about a payer, about merchants, and about the outcomes of
-// payments.
+// recordFindings records an identity verification, merchant inspections and payment outcomes.
 func (s *releaseScript) recordFindings() {
 	s.run("member-1", listedAddress+"\n", "list", "import", "--kind", "ip", "-")
-	s.run(tellerName, "", "attest", "add", "--identity", "passed", "--hours", "24", "--subject", "payer.phone="+identifiedPhone, "--subject", "device="+identifiedDevice)
+	s.run(localClientName, "", "attest", "add", "--identity", "passed", "--hours", "24", "--subject", "payer.phone="+identifiedPhone, "--subject", "device="+identifiedDevice)
 	nextInspection := time.Now().AddDate(0, 2, 0).Format(time.DateOnly)
 	for _, merchant := range []string{"0188/4713", "0188/4714"} {
 		s.run("member-1", "", "attest", "add", "--inspection", "failed", "--subject", "merchant="+merchant, "--next", nextInspection, "--note", "fixture")
 	}
 	s.run("member-1", "", "attest", "add", "--inspection", "passed", "--subject", "merchant=0188/4714")
-	s.run(tellerName, "", "decision", "outcome", "charged_back", "--transaction", alertedTransaction(0), "--note", "fixture 示例")
-	s.run(tellerName, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
+	s.run(localClientName, "", "decision", "outcome", "charged_back", "--transaction", alertedTransaction(0), "--note", "fixture 示例")
+	s.run(localClientName, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
 }
 
-// fillInbox fills the inbox of the hub's institution. Two of its merchants are listed, and persons have
-// handled two other entries.
+// fillInbox creates inbox entries for the hub: two about listed merchants, and two that a person
+// has handled.
 func (s *releaseScript) fillInbox() {
-	s.run(tellerName, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
+	s.run(localClientName, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
 	s.run("member-1", "0188/4715\n0188/4716\n", "list", "import", "--kind", "merchant", "--code", "12", "-")
-	s.awaitOutput("subject_listed", tellerName, "inbox", "tail")
-	s.run(tellerName, "", "inbox", "take", "complaints_passed", "--by", "示例")
-	s.run(tellerName, "", "inbox", "done", "products_asked", "--by", "fixture")
+	s.awaitOutput("subject_listed", localClientName, "inbox", "tail")
+	s.run(localClientName, "", "inbox", "take", "complaints_passed", "--by", "示例")
+	s.run(localClientName, "", "inbox", "done", "products_asked", "--by", "fixture")
 }
 
 // closedDay returns a day that is over in every time zone.
 func closedDay() string { return time.Now().AddDate(0, 0, -2).Format(time.DateOnly) }
 
-// closeDay closes a day for an institution, and corrects it once.
+// closeDay submits an institution's payment totals for a day, and then corrects them.
 func (s *releaseScript) closeDay(profile string) {
-	const title = "transaction_id,time,amount,currency,rail,channel,payer_country,result\n"
+	const header = "transaction_id,time,amount,currency,rail,channel,payer_country,result\n"
 	day := closedDay()
 	payment := "S-1," + day + " 09:30:00,1250,CNY,unionpay,mini_program,,success\n"
-	s.run(profile, "", "report", "close", "--file", s.write("settled.csv", title+payment))
-	s.run(profile, "", "report", "close", "--correct", "--file", s.write("corrected.csv", title+payment+"S-2,"+day+" 10:05:40,5000,CNY,,qr_static,TH,success\n"))
+	s.run(profile, "", "report", "close", "--file", s.writeFile("settled.csv", header+payment))
+	s.run(profile, "", "report", "close", "--correct", "--file", s.writeFile("corrected.csv", header+payment+"S-2,"+day+" 10:05:40,5000,CNY,,qr_static,TH,success\n"))
 }
 
-// leaveOpenTasks leaves two tasks open: a rule is off for a day, and a draft lacks a signature.
+// leaveOpenTasks turns a rule off for a day, and leaves a draft command that lacks a signature.
 func (s *releaseScript) leaveOpenTasks() {
 	s.run("hub", "", "rules", "off", "night-large", "--hours", "24", "--yes")
 	s.copyProfile("hub", "one", map[string]string{"cosigning_keys": ""})

@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	reportersAtOnce = 4
-	enoughReports   = 20 // acknowledged, before the node is killed
+	concurrentReporters = 4
+	reportsBeforeKill   = 20
 )
 
-// killDuringReports starts the node again, and kills it while several clients report devices to it. It returns
-// the devices whose listings were acknowledged.
+// killDuringReports restarts the node and kills it while several clients are reporting devices. It
+// returns the devices whose reports were acknowledged.
 func (s *releaseScript) killDuringReports() []string {
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 	if s.err != nil {
@@ -23,7 +23,7 @@ func (s *releaseScript) killDuringReports() []string {
 	reporter := &releaseScript{ctx: ctx, program: s.program, dir: s.dir}
 	acknowledged := make(chan string)
 	var group sync.WaitGroup
-	for worker := range reportersAtOnce {
+	for worker := range concurrentReporters {
 		group.Go(func() {
 			for i := 0; ; i++ {
 				device := fmt.Sprintf("fixture-before-the-kill-%d-%d", worker, i)
@@ -37,13 +37,13 @@ func (s *releaseScript) killDuringReports() []string {
 	go func() { group.Wait(); close(acknowledged) }()
 	var devices []string
 	for device := range acknowledged {
-		if devices = append(devices, device); len(devices) == enoughReports {
+		if devices = append(devices, device); len(devices) == reportsBeforeKill {
 			s.run("", "", "testnet", "kill", "--dir", s.networkPath(), "--node", "n1")
-			cancel() // the clients would try again for a quarter of an hour
+			cancel() // or the clients would retry for 15 minutes
 		}
 	}
-	if s.err == nil && len(devices) < enoughReports {
-		s.err = fmt.Errorf("only %d reports were taken before the node was killed", len(devices))
+	if s.err == nil && len(devices) < reportsBeforeKill {
+		s.err = fmt.Errorf("only %d reports were acknowledged before the node was killed", len(devices))
 	}
 	return devices
 }

@@ -30,21 +30,20 @@ func main() {
 	}
 }
 
-// freezeTimeout is the time limit for freezing a release. It takes three minutes on two cores that others
-// use too.
+// freezeTimeout is generous: freezing a release takes three minutes on two busy cores.
 const freezeTimeout = 20 * time.Minute
 
-// Release has the facts that the test needs before it opens the data.
+// Release holds the metadata that a test needs before it opens the saved data.
 type Release struct {
-	// Now is the node's time, in milliseconds, at which the survey was made.
+	// Now is the node's time when its state was recorded, in Unix milliseconds.
 	Now int64 `json:"now_ms"`
-	// LastAlert is the cursor of the last alert that was there.
+	// LastAlert is the cursor of the last recorded alert.
 	LastAlert uint64 `json:"last_alert"`
-	// Acknowledged has the devices whose listings were acknowledged just before the node was killed.
+	// Acknowledged lists the devices whose reports were acknowledged just before the node was killed.
 	Acknowledged []string `json:"acknowledged"`
 }
 
-// freeze runs a network with a released program, and saves its data as a release.
+// freeze runs a network with a released program and saves its data in the directory out.
 func freeze(ctx context.Context, program, out string) (err error) {
 	if _, err := os.Stat(out); err == nil {
 		return fmt.Errorf("release: %s is there, and a release is frozen once; remove it if it was never committed", out)
@@ -76,16 +75,16 @@ func freeze(ctx context.Context, program, out string) (err error) {
 		err = s.save(out)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(out)) // an incomplete release must not remain
+		return errors.Join(err, os.RemoveAll(out)) // leave no incomplete release behind
 	}
 	return nil
 }
 
-// save records the state of the node, and saves its data three times: as a backup, after a clean end,
-// and after a kill.
+// save records the node's state, and saves its data three times: as a backup, after a clean
+// shutdown, and after a kill.
 func (s *releaseScript) save(out string) error {
 	var release Release
-	facts, err := surveyProfiles(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", tellerName+".yaml"))
+	facts, err := surveyProfiles(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", localClientName+".yaml"))
 	if err != nil {
 		return err
 	}

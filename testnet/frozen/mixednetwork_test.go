@@ -19,8 +19,8 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// moreSpellings13a3970 has further spellings that release 13a3970 accepted. Their normal form has changed
-// since then.
+// moreSpellings13a3970 are spellings that release 13a3970 accepts and that are now normalised
+// differently.
 var moreSpellings13a3970 = []string{
 	"email\tJohn.Smith@example.com", "email\tjose\u0301@example.org", "person\tname/ZHANG, San", "person\tname/买买提•艾力", "person\tHK/ID/A123456(3)",
 	"company\tname/Example Trading Co., Ltd.", "wallet\tTRC-20:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE", "wallet\ttron-mainnet:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE",
@@ -29,37 +29,37 @@ var moreSpellings13a3970 = []string{
 	"wallet\tkplus:0812345678", "wallet\tk-plus:+66812345679", "wallet\ttng:60123456789", "wallet\tecny:0022000012345678", "wallet\tmy-new-pay:user-0815",
 }
 
-// One node and one institution in the network of a release use the program of today. A check from each program
-// finds the listings that were made with the other program, in the same spelling. RISKNET_RELEASED names the
-// released program.
+// In a network of an earlier release, one institution and its node run the current version. Each
+// version must find the listings created by the other, given the same spelling. RISKNET_RELEASED is
+// the path of the released program.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED names no program of a release")
+		t.Skip("RISKNET_RELEASED is not set")
 	}
 	newProgram := buildCurrentProgram(t)
 	for _, c := range []struct{ name, reporterProgram, reporter, checkerProgram, checker string }{
-		{"the release lists", oldProgram, "member-2", newProgram, "member-1"},
-		{"the new program lists", newProgram, "member-1", oldProgram, "member-2"},
+		{"the release creates the listings", oldProgram, "member-2", newProgram, "member-1"},
+		{"the current version creates the listings", newProgram, "member-1", oldProgram, "member-2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := startMixedNetwork(t, oldProgram, newProgram)
-			found := 0
+			foundCount := 0
 			for kind, values := range spellingsByKind(t) {
 				for _, value := range n.importValues(c.reporterProgram, c.reporter, kind, values) {
 					out, err := n.run(c.checkerProgram, c.checker, "check", "--subject", kind+"="+value, "-o", "json")
 					exit, _ := errors.AsType[*exec.ExitError](err)
 					switch {
 					case strings.Contains(out, `"listed":true`):
-						found++
-					case c.checkerProgram == oldProgram && exit != nil && exit.ExitCode() == 2: // the release does not accept this spelling
+						foundCount++
+					case c.checkerProgram == oldProgram && exit != nil && exit.ExitCode() == 2: // the release refuses this spelling
 					default:
 						t.Errorf("%s %q is not found: %s (%v)", kind, value, out, err)
 					}
 				}
 			}
-			if found < 300 {
-				t.Errorf("only %d listings are found", found)
+			if foundCount < 300 {
+				t.Errorf("found only %d listings, want at least 300", foundCount)
 			}
 		})
 	}
@@ -74,7 +74,7 @@ func buildCurrentProgram(t *testing.T) string {
 	return newProgram
 }
 
-// spellingsByKind returns the spellings that both programs accept.
+// spellingsByKind returns all test spellings.
 func spellingsByKind(t *testing.T) map[string][]string {
 	file, err := os.Open("spellings.tsv")
 	if err != nil {
@@ -95,15 +95,15 @@ func spellingsByKind(t *testing.T) map[string][]string {
 	return byKind
 }
 
-// mixedNetwork is a test network whose nodes run the program of a release or the program of today.
+// mixedNetwork is a test network in which each node runs either an earlier release or the current
+// version.
 type mixedNetwork struct {
 	t     *testing.T
 	dir   string
 	nodes []testnet.ProcessNode
 }
 
-// startMixedNetwork starts a network with the old program, and then replaces the program of the second
-// node with today's.
+// startMixedNetwork starts a network with the old program, and then upgrades the second node.
 func startMixedNetwork(t *testing.T, oldProgram, newProgram string) *mixedNetwork {
 	n := &mixedNetwork{t: t, dir: filepath.Join(t.TempDir(), "net")}
 	if out, err := exec.Command(oldProgram, "testnet", "up", "--dir", n.dir, "--nodes", "3").CombinedOutput(); err != nil {
@@ -123,7 +123,7 @@ func startMixedNetwork(t *testing.T, oldProgram, newProgram string) *mixedNetwor
 	return n
 }
 
-// upgradeNode stops a node, and starts it with the program of today.
+// upgradeNode restarts a node with the current version.
 func (n *mixedNetwork) upgradeNode(i int, newProgram string) {
 	n.t.Helper()
 	n.stopNode(i)
@@ -141,7 +141,7 @@ func (n *mixedNetwork) upgradeNode(i int, newProgram string) {
 	}
 }
 
-// stopNode ends a node, unless it has ended by itself.
+// stopNode stops a node if it is still running.
 func (n *mixedNetwork) stopNode(i int) {
 	n.t.Helper()
 	pid := n.nodes[i].PID
@@ -149,21 +149,20 @@ func (n *mixedNetwork) stopNode(i int) {
 		n.t.Fatal(err)
 	}
 	for syscall.Kill(pid, 0) == nil && n.t.Context().Err() == nil && !hasEnded(pid) {
-		time.Sleep(50 * time.Millisecond) // another process ends, and no event reports that
+		time.Sleep(50 * time.Millisecond) // poll, because the node may not be our child process
 	}
 }
 
-// startProcess starts the process of a node.
-func (n *mixedNetwork) startProcess(i int, node *exec.Cmd) {
+func (n *mixedNetwork) startProcess(i int, cmd *exec.Cmd) {
 	n.t.Helper()
-	if err := node.Start(); err != nil {
+	if err := cmd.Start(); err != nil {
 		n.t.Fatal(err)
 	}
-	n.nodes[i].PID = node.Process.Pid
-	n.t.Cleanup(func() { _ = node.Process.Signal(syscall.SIGTERM); _ = node.Wait() })
+	n.nodes[i].PID = cmd.Process.Pid
+	n.t.Cleanup(func() { _ = cmd.Process.Signal(syscall.SIGTERM); _ = cmd.Wait() })
 }
 
-// hasEnded reports whether a process has ended, even if its parent has not read the exit status.
+// hasEnded reports whether a process is gone or is a zombie.
 func hasEnded(pid int) bool {
 	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	return err != nil || bytes.Contains(stat, []byte(") Z "))

@@ -8,19 +8,19 @@ import (
 	"syscall"
 )
 
-// neighbourName is an institution that passes through all stages, and has a node of its own.
+// neighbourName is a second institution, which goes through all admission stages and runs its own
+// node.
 const neighbourName = "example"
 
-// addNeighbour admits an institution with a node, advances it until it is live, and has it exchange
-// requests with the hub's institution. Then the node is stopped. Its record remains, with ports at
-// which nobody listens. So the release has a network with several nodes, and the hub's node can still
-// be opened alone.
+// addNeighbour admits the second institution and has it exchange requests with the hub. It then
+// stops that institution's node and re-registers it with unreachable ports. As a result, the saved
+// network has several nodes, but a test can still open the hub's node alone.
 func (s *releaseScript) addNeighbour() {
 	dir := s.networkPath("nodes", neighbourName)
 	addresses := s.freeAddresses(3)
 	key := s.networkPath("profiles", neighbourName+".key")
 	s.run("", "", "key", "new", "--out", key)
-	application := s.read(s.run("hub", "", "institution", "apply", "--name", neighbourName, "--reporter-key", key+".pub", "--signing-key", key))
+	application := s.parseReply(s.run("hub", "", "institution", "apply", "--name", neighbourName, "--reporter-key", key+".pub", "--signing-key", key))
 	s.joinNode(dir, addresses, application.Reporter)
 	advance := func(stage string, args ...string) {
 		s.run("hub", "", append([]string{"institution", "advance", "--reporter", application.Reporter, "--to", stage}, args...)...)
@@ -31,8 +31,8 @@ func (s *releaseScript) addNeighbour() {
 	if s.err != nil {
 		return
 	}
-	node := s.command("", "node", "run", "--config", dir+"/node.yaml")
-	if s.err = node.Start(); s.err != nil {
+	nodeCmd := s.command("", "node", "run", "--config", dir+"/node.yaml")
+	if s.err = nodeCmd.Start(); s.err != nil {
 		return
 	}
 	s.run("hub", "", "cluster", "wait", "--node", neighbourName)
@@ -48,14 +48,14 @@ func (s *releaseScript) addNeighbour() {
 	s.addSealingKey(neighbourName)
 	s.exchangeHolds()
 	s.sendRequestsToHub()
-	_ = node.Process.Signal(syscall.SIGTERM)
-	_ = node.Wait() // its exit status does not matter
+	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
+	_ = nodeCmd.Wait() // its exit status does not matter
 
 	s.joinNode(s.networkPath("nodes", neighbourName+"-again"), []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, application.Reporter, "--replace")
 	s.run("hub", "", "ca", "revoke", "--certificate", dir+"/tls.pem", "--reason", "fixture", "--yes")
 }
 
-// joinNode creates the files of a node, and adds its record to the network.
+// joinNode creates a node's files and registers it in the network.
 func (s *releaseScript) joinNode(dir string, addresses []string, reporter string, args ...string) {
 	if s.err != nil {
 		return
@@ -70,10 +70,10 @@ func (s *releaseScript) joinNode(dir string, addresses []string, reporter string
 		return
 	}
 	output := bufio.NewReader(out)
-	token, _ := output.ReadString('\n') // if the token is wrong, join reports it
+	token, _ := output.ReadString('\n') // join reports a bad token
 	s.run("", token, "node", "join", "--token", "-", "--dir", dir, "--raft", addresses[0], "--api", addresses[1], "--http", addresses[2], "--reporter", reporter)
 	if s.err != nil {
-		_ = invite.Process.Kill() // the command waits for a node to join
+		_ = invite.Process.Kill() // invite would wait for ever
 	}
 	_, _ = io.Copy(io.Discard, output)
 	if err := invite.Wait(); s.err == nil && err != nil {
@@ -95,11 +95,11 @@ func (s *releaseScript) freeAddresses(n int) []string {
 	return addresses
 }
 
-// addQuarantinedInstitution admits an institution, has it report a device, and then puts it into quarantine.
+// addQuarantinedInstitution admits an institution, has it report a device, and then quarantines it.
 func (s *releaseScript) addQuarantinedInstitution() {
 	key := s.networkPath("profiles", "fourth.key")
 	s.run("", "", "key", "new", "--out", key)
-	institution := s.read(s.run("hub", "", "institution", "admit", "--name", "示例清算", "--reporter-key", key+".pub"))
+	institution := s.parseReply(s.run("hub", "", "institution", "admit", "--name", "示例清算", "--reporter-key", key+".pub"))
 	s.copyProfile("member-1", "fourth", map[string]string{"signing_key": "fourth.key", "reporter": institution.Reporter, "outbox": ""})
 	s.run("fourth", "fixture-by-a-quarantined-one\n", "list", "import", "--kind", "device", "-")
 	s.run("hub", "", "institution", "advance", "--reporter", institution.Reporter, "--to", "quarantined", "--comment", "fixture")

@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newerDataMessages has the texts that a program logs when it refuses data from a newer program.
+// newerDataMessages are the texts that a program logs when it refuses data from a newer version.
 var newerDataMessages = []string{"install a newer risknet", "start the program that wrote it"}
 
-// A node is started again with the program of the release after the protocol was raised. That program
-// never answers a check from the node's data. With the program of today, the node then works again.
+// After the protocol version is raised, a node is downgraded to the earlier release. It must refuse
+// to answer checks from its data, and must work again once it is upgraded.
 func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED names no program of a release")
+		t.Skip("RISKNET_RELEASED is not set")
 	}
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
@@ -49,7 +49,8 @@ func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	n.wantEqualRoots(newProgram)
 }
 
-// reportCase has an institution report a merchant with a phone, which programs of protocol 2 cannot read.
+// reportCase reports a merchant together with a phone number. Programs of protocol 2 cannot read
+// such a report.
 func (n *mixedNetwork) reportCase(program, merchant, phone string) {
 	n.t.Helper()
 	file := filepath.Join(n.dir, "case.csv")
@@ -59,15 +60,15 @@ func (n *mixedNetwork) reportCase(program, merchant, phone string) {
 	n.wantResult(program, "member-1", "", "list", "import", "--format", "csv", "--code", "12", file)
 }
 
-// wantNoAnswers starts a node with an older program, and sends it checks until its log has the reason
-// why it stops.
+// wantNoAnswers starts a node with an older program, and expects no fresh answers until the node
+// logs that its data is too new.
 func (n *mixedNetwork) wantNoAnswers(i int, oldProgram, subject string) {
 	n.t.Helper()
-	log := filepath.Join(n.dir, "older.log")
-	n.replaceProgram(i, oldProgram, log)
+	logPath := filepath.Join(n.dir, "older.log")
+	n.replaceProgram(i, oldProgram, logPath)
 	ctx := await.Context(n.t)
 	for {
-		text, err := os.ReadFile(log)
+		text, err := os.ReadFile(logPath)
 		if err != nil {
 			n.t.Fatal(err)
 		}
@@ -87,15 +88,15 @@ func (n *mixedNetwork) wantNoAnswers(i int, oldProgram, subject string) {
 }
 
 // replaceProgram stops a node, and starts it with another program.
-func (n *mixedNetwork) replaceProgram(i int, program, log string) {
+func (n *mixedNetwork) replaceProgram(i int, program, logPath string) {
 	n.t.Helper()
 	n.stopNode(i)
-	file, err := os.Create(log)
+	file, err := os.Create(logPath)
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	defer file.Close()
-	node := exec.Command(program, "node", "run", "--config", n.nodes[i].Config)
-	node.Stdout, node.Stderr = file, file
-	n.startProcess(i, node)
+	cmd := exec.Command(program, "node", "run", "--config", n.nodes[i].Config)
+	cmd.Stdout, cmd.Stderr = file, file
+	n.startProcess(i, cmd)
 }

@@ -20,8 +20,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The program of today opens the data of each release. Each case is a data directory that the released
-// program has left, and everything in it must be found again.
+// The current version must open the data saved by each release and find everything in it.
 func TestDataOfReleaseOpensCompletely(t *testing.T) {
 	releases, err := os.ReadDir("testdata")
 	if err != nil || len(releases) == 0 {
@@ -45,7 +44,7 @@ func TestDataOfReleaseOpensCompletely(t *testing.T) {
 					t.Errorf("the report of %s was acknowledged, but it is not listed", device)
 				}
 			}
-			n.wantFacts(t, removeTypes(r.facts, factHead, "institution")) // these facts count listings, and more were added
+			n.wantFacts(t, removeTypes(r.facts, factHead, "institution")) // later reports changed the counts in these facts
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
 		})
@@ -59,7 +58,8 @@ func TestDataOfReleaseOpensCompletely(t *testing.T) {
 	}
 }
 
-// The profiles of a release can be read, and so can their outboxes and the proof of an auditor.
+// A release's client profiles, their logs of sent commands (outboxes) and an auditor's saved proof
+// must stay readable.
 func TestProfilesOfReleaseCanBeRead(t *testing.T) {
 	files, err := filepath.Glob("testdata/*/" + networkFile)
 	if err != nil || len(files) == 0 {
@@ -82,7 +82,7 @@ func TestProfilesOfReleaseCanBeRead(t *testing.T) {
 			}
 			defer outbox.Close()
 			if sent, err := client.ReadOutbox(outbox); err != nil || len(sent) == 0 {
-				t.Errorf("%s: the outbox names %d commands, %v", name, len(sent), err)
+				t.Errorf("%s: the outbox contains %d commands, %v", name, len(sent), err)
 			}
 		}
 		verifySavedProof(t, filepath.Join(dir, "profiles"))
@@ -108,16 +108,15 @@ func verifySavedProof(t *testing.T, profiles string) {
 	}
 }
 
-// missingInBackups has the types of facts that are lost with a node's disk. They include the
-// amounts that an institution holds for a partner without asking a person. A node whose data was
-// replaced forgets these amounts, and a person has to set them again.
+// missingInBackups lists the types of facts that a backup does not restore. factPartner is among
+// them, because the limits for automatic holds must be set again after a restore.
 var missingInBackups = []string{factAlert, factInbox, factPassed, factDraft, factPayer, factPartner}
 
-// filesSavedWithBackup has the files that an operator saves beside a backup, as the manual says: exceptions,
-// holds and warnings, closed days, and decisions with the outcomes of payments.
+// filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
 var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "messages", "figures/", "decisions/"}
 
-// restore recovers a node from a backup and the node's own files, as an operator does.
+// restore returns a function that recovers a node from a backup and its saved files, as an operator
+// would.
 func (r *release) restore(t *testing.T) func(string, node.Config) {
 	return func(dir string, cfg node.Config) {
 		backup := filepath.Join(dir, "backup")
@@ -132,7 +131,7 @@ func (r *release) restore(t *testing.T) func(string, node.Config) {
 		if _, err := node.Restore(t.Context(), cfg, file); err != nil {
 			t.Fatal(err)
 		}
-		// Recover asks the other node of the network, but nobody listens at its port.
+		// Recover tries to contact the other node, which is unreachable.
 		if _, err := node.Recover(t.Context(), cfg, discardLog); err != nil {
 			t.Fatal(err)
 		}
@@ -148,20 +147,21 @@ func removeTypes(facts []Fact, types ...string) []Fact {
 	})
 }
 
-// wantFacts fails unless each fact is still true. The program of today may add fields to it.
+// wantFacts fails unless each recorded fact (a piece of the node's state) is unchanged. New fields
+// are allowed.
 func (n *openedRelease) wantFacts(t *testing.T, facts []Fact) {
 	t.Helper()
-	today, err := survey(t.Context(), n.hub, n.teller, n.now())
+	currentFacts, err := survey(t.Context(), n.hub, n.localClient, n.now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	current := map[string]json.RawMessage{}
-	for _, f := range today {
+	for _, f := range currentFacts {
 		current[f.ID] = f.Value
 	}
 	for _, f := range facts {
 		if !isUnchanged(t, current[f.ID], f.Value) {
-			t.Errorf("%s is no longer\n%s\nbut\n%s", f.ID, f.Value, current[f.ID])
+			t.Errorf("%s changed; want\n%s\ngot\n%s", f.ID, f.Value, current[f.ID])
 		}
 	}
 }
@@ -181,7 +181,7 @@ func isUnchanged(t *testing.T, current, earlier json.RawMessage) bool {
 	return contains(currentValue, earlierValue)
 }
 
-// contains reports whether a JSON value has everything that another value has.
+// contains reports whether current equals earlier, ignoring additional object fields.
 func contains(current, earlier any) bool {
 	switch earlier := earlier.(type) {
 	case map[string]any:
@@ -201,8 +201,8 @@ func contains(current, earlier any) bool {
 	return reflect.DeepEqual(current, earlier)
 }
 
-// wantAnswers fails unless every spelling that found a listing still finds it. Checks may find more listings
-// than before. If they find the same listings, the advice must be the same, too.
+// wantAnswers fails unless every spelling still finds the listings that it found before. It may
+// find more. If it finds the same listings, the advice must be the same.
 func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifier) {
 	t.Helper()
 	for _, earlier := range identifiers {
@@ -212,19 +212,19 @@ func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifie
 		answer := n.check(t, earlier.Kind, earlier.Text)
 		var reasonListings []string
 		for _, reason := range answer.Reasons {
-			if reason.Listing != "" { // and not a rule
+			if reason.Listing != "" { // otherwise the reason is a rule
 				reasonListings = append(reasonListings, reason.Listing)
 			}
 		}
 		if !hasAll(reasonListings, earlier.ReasonListings) || earlier.Listed && !answer.Listed {
-			t.Errorf("%s %q: a check named %v, and names %v", earlier.Kind, earlier.Text, earlier.ReasonListings, reasonListings)
+			t.Errorf("%s %q: want the listings %v as reasons, got %v", earlier.Kind, earlier.Text, earlier.ReasonListings, reasonListings)
 		}
-		if earlierAdvice, currentAdvice := advice(t, earlier.Advice), advice(t, answer.Advice); currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && hasAll(earlier.ReasonListings, reasonListings) {
-			t.Errorf("%s %q: the advice was %s, and is %s", earlier.Kind, earlier.Text, earlierAdvice, currentAdvice)
+		if earlierAdvice, currentAdvice := mustParseAdvice(t, earlier.Advice), mustParseAdvice(t, answer.Advice); currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && hasAll(earlier.ReasonListings, reasonListings) {
+			t.Errorf("%s %q: the advice changed from %s to %s", earlier.Kind, earlier.Text, earlierAdvice, currentAdvice)
 		}
 		ownListings, relatedListings := n.listings(t, earlier.Kind, earlier.Text)
 		if !hasAll(ownListings, earlier.OwnListings) || !hasAll(slices.Concat(ownListings, relatedListings), earlier.RelatedListings) {
-			t.Errorf("%s %q: had the listings %v, around it %v; has %v, around it %v", earlier.Kind, earlier.Text, earlier.OwnListings, earlier.RelatedListings, ownListings, relatedListings)
+			t.Errorf("%s %q: want listings %v and related %v; got %v and %v", earlier.Kind, earlier.Text, earlier.OwnListings, earlier.RelatedListings, ownListings, relatedListings)
 		}
 	}
 }
@@ -233,7 +233,7 @@ func hasAll(current, earlier []string) bool {
 	return !slices.ContainsFunc(earlier, func(id string) bool { return !slices.Contains(current, id) })
 }
 
-func advice(t *testing.T, name string) risk.Advice {
+func mustParseAdvice(t *testing.T, name string) risk.Advice {
 	t.Helper()
 	parsed, err := risk.ParseAdvice(name)
 	if err != nil {
@@ -242,46 +242,46 @@ func advice(t *testing.T, name string) risk.Advice {
 	return parsed
 }
 
-func (n *openedRelease) check(t *testing.T, kind, typed string) *apiv1.CheckResponse {
+func (n *openedRelease) check(t *testing.T, kind, spelling string) *apiv1.CheckResponse {
 	t.Helper()
 	var q client.Question
-	if err := q.Set(kind, typed); err != nil {
-		t.Errorf("%s %q was accepted by the release, but is refused now: %v", kind, typed, err)
+	if err := q.Set(kind, spelling); err != nil {
+		t.Errorf("%s %q was accepted by the release, but is refused now: %v", kind, spelling, err)
 		return &apiv1.CheckResponse{Advice: risk.Allow.String()}
 	}
-	answer, err := n.teller.Check(t.Context(), &q)
+	answer, err := n.localClient.Check(t.Context(), &q)
 	if err != nil {
-		t.Fatalf("%s %q: %v", kind, typed, err)
+		t.Fatalf("%s %q: %v", kind, spelling, err)
 	}
 	return answer
 }
 
-func (n *openedRelease) listings(t *testing.T, kindName, typed string) (ownListings, relatedListings []string) {
+func (n *openedRelease) listings(t *testing.T, kindName, spelling string) (ownListings, relatedListings []string) {
 	t.Helper()
 	kind, err := risk.ParseKind(kindName)
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := n.teller.Listings(t.Context(), kind, typed, 0)
+	list, err := n.localClient.Listings(t.Context(), kind, spelling, 0)
 	if err != nil {
-		t.Errorf("%s %q: %v", kind, typed, err)
+		t.Errorf("%s %q: %v", kind, spelling, err)
 	}
-	related, err := n.teller.Around(t.Context(), kind, typed)
+	related, err := n.localClient.Around(t.Context(), kind, spelling)
 	if err != nil {
-		t.Errorf("%s %q: %v", kind, typed, err)
+		t.Errorf("%s %q: %v", kind, spelling, err)
 	}
-	return ids(list), ids(related)
+	return listingIDs(list), listingIDs(related)
 }
 
-func ids(listings []*apiv1.Listing) (ids []string) {
+func listingIDs(listings []*apiv1.Listing) (ids []string) {
 	for _, l := range listings {
 		ids = append(ids, l.Id)
 	}
 	return ids
 }
 
-// verifyLedger applies every leaf of the ledger with the rules of today. The result must match the root
-// and each stored record.
+// verifyLedger replays the whole ledger with the current code. The result must match the root hash
+// and the stored records.
 func (n *openedRelease) verifyLedger(t *testing.T) {
 	t.Helper()
 	profile := n.hub.Profile()
@@ -311,8 +311,8 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	}
 }
 
-// wantAlerts changes listings for payments that the released program has checked, and expects an alert
-// for each payment.
+// wantAlerts changes listings that affect payments checked by the released program, and expects an
+// alert for each payment.
 func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 	t.Helper()
 	ctx := await.Context(t)
@@ -331,7 +331,7 @@ func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 		t.Fatal(err)
 	}
 	errAllReceived := errors.New("all alerts have arrived")
-	err := n.teller.WatchAlerts(ctx, r.LastAlert, true, func(alert *apiv1.Alert) error {
+	err := n.localClient.WatchAlerts(ctx, r.LastAlert, true, func(alert *apiv1.Alert) error {
 		if wantedAlerts[alert.TransactionId] == (expectedAlert{alert.What, alert.AdviceThen}) {
 			delete(wantedAlerts, alert.TransactionId)
 		}
@@ -345,10 +345,10 @@ func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 	}
 }
 
-// expectedAlert is the content of an alert: the change of a listing, and the advice at the time of the payment.
+// expectedAlert holds the kind of change and the advice that the payment originally received.
 type expectedAlert struct{ what, earlierAdvice string }
 
-// lastOfEachKind returns one identifier of each kind for which a listing has changed the advice.
+// lastOfEachKind returns, for each kind, the last identifier whose own listing affected the advice.
 func lastOfEachKind(identifiers []CheckedIdentifier) []CheckedIdentifier {
 	last := map[string]CheckedIdentifier{}
 	for _, identifier := range identifiers {

@@ -26,11 +26,11 @@ const (
 	backupFile  = "backup.gz"
 )
 
-// fileSizeRecord is the tar record with the full length of a file that ends in zeros. The zeros are not
-// archived. They are common, because nodes reserve space for their logs long before they use it.
+// fileSizeRecord is a PAX record with the original length of a file whose trailing zeros were
+// dropped. Such files are common, because nodes preallocate their logs.
 const fileSizeRecord = "RISKNET.size"
 
-// pack writes files and directories of the network into an archive.
+// pack archives the network's files and directories that match the patterns.
 func (s *releaseScript) pack(file string, patterns ...string) {
 	if s.err != nil {
 		return
@@ -107,7 +107,7 @@ func writeCompressed(file string, write func(io.Writer) error) error {
 	return errors.Join(write(zip), zip.Close(), out.Close())
 }
 
-// writeLines writes one JSON object a line. It compresses the file if the name ends in .gz.
+// writeLines writes one JSON value per line. It compresses the file if its name ends in .gz.
 func writeLines[T any](file string, lines []T) error {
 	write := func(out io.Writer) error {
 		encoder := json.NewEncoder(out)

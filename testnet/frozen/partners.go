@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// exchangeHolds has the hub's institution and its neighbour ask each other to hold money, and warn each
-// other of orders. Some requests still wait for an answer. The neighbour's node is still running.
+// exchangeHolds has the hub and the second institution send each other hold requests and warnings
+// about orders. A hold keeps an order's money from being paid out. Some requests stay unanswered.
+// The second institution's node must be running.
 func (s *releaseScript) exchangeHolds() {
-	s.run(tellerName, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
+	s.run(localClientName, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
 	for _, order := range heldOrders {
-		asker, partner := tellerName, neighbourName
+		asker, partner := localClientName, neighbourName
 		if order == "H-asked-here" || order == "H-held-here" {
 			asker, partner = neighbourName, "hub"
 		}
@@ -24,27 +25,28 @@ func (s *releaseScript) exchangeHolds() {
 	}
 	s.retry(neighbourName, "hold", "return", "H-returned")
 	s.retry(neighbourName, "hold", "refuse", "H-refused", "--reason", "already_settled")
-	s.run(tellerName, "", "hold", "withdraw", "H-withdrawn")
-	s.retry(tellerName, "hold", "allow", "H-held-here")
-	s.retry(tellerName, "hold", "place", "H-held-here", "--amount", "40000", "--paid-by", neighbourName, "--order-amount", "50000")
+	s.run(localClientName, "", "hold", "withdraw", "H-withdrawn")
+	s.retry(localClientName, "hold", "allow", "H-held-here")
+	s.retry(localClientName, "hold", "place", "H-held-here", "--amount", "40000", "--paid-by", neighbourName, "--order-amount", "50000")
 
-	s.run(tellerName, "", "warning", "send", "W-1", "W-2", "--partner", neighbourName, "--code", "12", "--note", "fixture 示例")
+	s.run(localClientName, "", "warning", "send", "W-1", "W-2", "--partner", neighbourName, "--code", "12", "--note", "fixture 示例")
 	s.run(neighbourName, "", "warning", "send", "W-3", "--partner", "hub", "--code", "21", "--note", "fixture")
 	s.retry(neighbourName, "warning", "seen", "W-1")
 	s.retry(neighbourName, "warning", "done", "W-1", "--result", "3")
-	s.awaitOutput("W-3", tellerName, "warning", "list")
+	s.awaitOutput("W-3", localClientName, "warning", "list")
 	for order, state := range map[string]string{"H-held": "held", "H-returned": "returned", "H-refused": "refused", "H-withdrawn": "lapsed",
 		"H-asked": "asked", "H-asked-here": "asked", "H-held-here": "partly_held"} {
-		s.awaitOutput(`"`+state+`"`, tellerName, "hold", "list", order)
+		s.awaitOutput(`"`+state+`"`, localClientName, "hold", "list", order)
 	}
-	s.awaitOutput(`"done"`, tellerName, "warning", "list", "--sent")
+	s.awaitOutput(`"done"`, localClientName, "warning", "list", "--sent")
 }
 
-// heldOrders are orders that are named after the result of their hold request.
+// heldOrders are named after the final state of their hold requests. The suffix -here marks
+// requests that the hub receives.
 var heldOrders = []string{"H-asked", "H-held", "H-returned", "H-refused", "H-withdrawn", "H-asked-here", "H-held-here"}
 
-// sendRequestsToHub has the neighbour send the hub a request for a product, a complaint, and the figures
-// of a day, through the neighbour's node. The hub answers none of them here.
+// sendRequestsToHub has the second institution send a product request, a complaint and a day's
+// totals. The hub leaves them unanswered.
 func (s *releaseScript) sendRequestsToHub() {
 	s.run(neighbourName, "", "permit", "ask", "--product", "palm", "--acquirer", neighbourCode)
 	listing := s.reportDevice("fixture-objected-elsewhere")
@@ -53,8 +55,8 @@ func (s *releaseScript) sendRequestsToHub() {
 	s.awaitOutput(neighbourName, "hub", "report", "month", closedDay()[:7])
 }
 
-// retry repeats a command until it succeeds, because it may need data that is still on its way from
-// another node.
+// retry repeats a command until it succeeds, because it may depend on data that has not arrived
+// from another node yet.
 func (s *releaseScript) retry(profile string, args ...string) {
 	s.repeat(func() error {
 		_, err := s.runUnchecked(profile, "", args...)
@@ -62,7 +64,7 @@ func (s *releaseScript) retry(profile string, args ...string) {
 	})
 }
 
-// awaitOutput repeats a command until its output has the word.
+// awaitOutput repeats a command until its output contains word.
 func (s *releaseScript) awaitOutput(word, profile string, args ...string) {
 	s.repeat(func() error {
 		output, err := s.runUnchecked(profile, "", args...)

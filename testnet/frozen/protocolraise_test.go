@@ -13,13 +13,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The nodes of a released network get the program of today, one after the other. Its protocol can be
-// raised only after all nodes have it. Under protocols before 5, one key is enough to activate a new
-// rule set, on old and new nodes. Later it takes two.
+// The nodes of a released network are upgraded one by one. The protocol version can be raised only
+// after all of them are upgraded. Before version 5, one key can activate a rule set on both old and
+// new nodes. From version 5 on, it takes two.
 func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED names no program of a release")
+		t.Skip("RISKNET_RELEASED is not set")
 	}
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
@@ -37,7 +37,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 		n.wantResult(newProgram, "one", "use risknet rules activate 2", "rules", "rollback", "2", "--yes")
 	}
 	n.wantEqualRoots(newProgram)
-	if protocol < 5 { // the time of activation is not known
+	if protocol < 5 { // older protocols do not record the activation time
 		n.wantBrake(newProgram, "idle")
 	} else {
 		n.wantBrake(newProgram, "watching")
@@ -60,7 +60,8 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	n.wantResult(newProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// wantBrake compares the state of the brake at the node that was the first to have the program of today.
+// wantBrake checks the state of the brake on the first upgraded node. The brake reverts rules that
+// stop too many payments.
 func (n *mixedNetwork) wantBrake(program, want string) {
 	n.t.Helper()
 	if got := n.awaitMatch(`"state":"(\w+)"`, program, "member-1", "rules", "brake", "-o", "json"); got != want {
@@ -68,7 +69,7 @@ func (n *mixedNetwork) wantBrake(program, want string) {
 	}
 }
 
-// protocol returns the protocol in force.
+// protocol returns the network's protocol version.
 func (n *mixedNetwork) protocol(program string) int {
 	n.t.Helper()
 	protocol, err := strconv.Atoi(n.awaitMatch(`"protocol":(\d+)`, program, "hub", "cluster", "protocol", "-o", "json"))
@@ -78,7 +79,7 @@ func (n *mixedNetwork) protocol(program string) int {
 	return protocol
 }
 
-// makeOneKeyProfile makes a profile with only one key of the hub.
+// makeOneKeyProfile creates the profile "one", which has only one of the hub's keys.
 func (n *mixedNetwork) makeOneKeyProfile() {
 	n.t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.dir, "profiles", "hub.yaml"))
@@ -105,13 +106,13 @@ rules:
 	return file
 }
 
-// wantResult runs a command. It fails unless the command is refused with this text, or succeeds if the text
-// is empty.
-func (n *mixedNetwork) wantResult(program, profile, refusal string, args ...string) {
+// wantResult runs a command. It expects an error containing wantError, or success if wantError is
+// empty.
+func (n *mixedNetwork) wantResult(program, profile, wantError string, args ...string) {
 	n.t.Helper()
 	out, err := n.run(program, profile, args...)
-	if (err == nil) != (refusal == "") || !strings.Contains(out, refusal) {
-		n.t.Fatalf("%s %v: %v: %s\nwant %q", filepath.Base(program), args, err, out, refusal)
+	if (err == nil) != (wantError == "") || !strings.Contains(out, wantError) {
+		n.t.Fatalf("%s %v: %v: %s\nwant %q", filepath.Base(program), args, err, out, wantError)
 	}
 }
 
@@ -132,7 +133,7 @@ func (n *mixedNetwork) wantEqualRoots(program string) {
 	}
 	for _, row := range rows {
 		if row != rows[0] {
-			n.t.Errorf("the nodes have come to different states: %s", out)
+			n.t.Errorf("the nodes have different states: %s", out)
 		}
 	}
 }

@@ -32,7 +32,7 @@ import (
 
 var discardLog = slog.New(slog.DiscardHandler)
 
-// release is a directory of testdata.
+// release is the saved data of one release, a directory in testdata.
 type release struct {
 	Release
 	dir     string
@@ -56,23 +56,23 @@ func loadRelease(t *testing.T, dir string) *release {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.answers, r.facts = lines[CheckedIdentifier](t, answersText), lines[Fact](t, gunzip(t, r.file(surveyFile)))
+	r.answers, r.facts = decodeLines[CheckedIdentifier](t, answersText), decodeLines[Fact](t, gunzip(t, r.file(surveyFile)))
 	if len(r.answers) < 100 || len(r.facts) < 100 {
 		t.Fatalf("%s is incomplete: it has %d answers and %d facts", dir, len(r.answers), len(r.facts))
 	}
 	return r
 }
 
-func lines[T any](t *testing.T, text []byte) (all []T) {
+func decodeLines[T any](t *testing.T, text []byte) (values []T) {
 	t.Helper()
 	for decoder := json.NewDecoder(bytes.NewReader(text)); decoder.More(); {
 		var line T
 		if err := decoder.Decode(&line); err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, line)
+		values = append(values, line)
 	}
-	return all
+	return values
 }
 
 func gunzip(t *testing.T, file string) []byte {
@@ -93,9 +93,8 @@ func gunzip(t *testing.T, file string) []byte {
 	return text
 }
 
-// unpack writes the files of an archive. If names are given, it writes only these files, and
-// directories with a slash at the end. Zeros at the end of a file were not archived. They become a
-// hole, which needs no disk space.
+// unpack extracts an archive into dir. If names are given, it extracts only those; a name that ends
+// in a slash selects a directory. It restores dropped trailing zeros as a sparse hole.
 func unpack(t *testing.T, file, dir string, names ...string) {
 	t.Helper()
 	archive := tar.NewReader(bytes.NewReader(gunzip(t, file)))
@@ -130,16 +129,16 @@ func unpack(t *testing.T, file, dir string, names ...string) {
 	}
 }
 
-// openedRelease is a node with the program of today and the data of a release, and its clients.
+// openedRelease is a node that runs the current code on a release's data, with its clients.
 type openedRelease struct {
-	hub, teller *client.Client
-	now         func() time.Time
-	addresses   sync.Map // real addresses, by the addresses in the configuration
-	profiles    string   // directory of the profiles
+	hub, localClient *client.Client
+	now              func() time.Time
+	addresses        sync.Map // configured address -> actual address
+	profiles         string   // directory of the profiles
 }
 
-// open starts a node with the program of today and the keys of a release. The function fill provides
-// its data. The node's clock is set to the time of the release, when no listing had expired.
+// open starts a node with a release's keys, after calling fill to provide its data. The node's
+// clock starts at the time of the recording, so that no listing has expired since.
 func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *openedRelease {
 	t.Helper()
 	dir := t.TempDir()
@@ -155,11 +154,11 @@ func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *op
 	start := time.Now()
 	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: func() time.Time { return time.UnixMilli(r.Now).Add(time.Since(start)) }}
 	n.serve(t, cfg)
-	n.hub, n.teller = n.client(t, "hub"), n.client(t, tellerName)
+	n.hub, n.localClient = n.client(t, "hub"), n.client(t, localClientName)
 	return n
 }
 
-// serve starts the node and waits until it is ready. The node ends with the test.
+// serve starts the node and waits until it is ready. The node stops when the test ends.
 func (n *openedRelease) serve(t *testing.T, cfg node.Config) {
 	t.Helper()
 	env := node.Environment{Now: n.now, Free: func(string) (uint64, error) { return 1 << 40, nil },
@@ -204,7 +203,7 @@ func (n *openedRelease) serve(t *testing.T, cfg node.Config) {
 	}
 }
 
-// dial connects to the real address for an address in the configuration. There are no other nodes.
+// dial connects to the actual address behind a configured address.
 func (n *openedRelease) dial(ctx context.Context, address string) (net.Conn, error) {
 	realAddress, ok := n.addresses.Load(address)
 	if !ok {
@@ -228,13 +227,13 @@ func (n *openedRelease) client(t *testing.T, name string) *client.Client {
 	return c
 }
 
-// renewCertificates issues a certificate that is valid today for everybody, and for the CA too. The CA's key stays
-// the same.
+// renewCertificates reissues all certificates, including the CA's, so that they are valid today.
+// The CA keeps its key.
 func renewCertificates(t *testing.T, dir string) {
 	t.Helper()
 	now := time.Now()
 	caFile := filepath.Join(dir, "ca.pem")
-	ca := certificate(t, caFile)
+	ca := readCertificate(t, caFile)
 	keyPEM, err := os.ReadFile(filepath.Join(dir, "ca.key"))
 	if err != nil {
 		t.Fatal(err)
@@ -270,7 +269,7 @@ func renewCertificates(t *testing.T, dir string) {
 
 func reissue(t *testing.T, authority *node.Authority, file string, now time.Time) error {
 	t.Helper()
-	oldCertificate := certificate(t, file)
+	oldCertificate := readCertificate(t, file)
 	id, err := node.IdentityOf(oldCertificate)
 	if err != nil {
 		return err
@@ -286,7 +285,7 @@ func reissue(t *testing.T, authority *node.Authority, file string, now time.Time
 	return errors.Join(os.WriteFile(file, cert, 0o600), os.WriteFile(strings.TrimSuffix(file, ".pem")+".key", key, 0o600))
 }
 
-func certificate(t *testing.T, file string) *x509.Certificate {
+func readCertificate(t *testing.T, file string) *x509.Certificate {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -303,8 +302,8 @@ func certificate(t *testing.T, file string) *x509.Certificate {
 	return cert
 }
 
-// author signs commands of the hub with the time of the node's clock. [client.Author] would use
-// today's time.
+// author signs the hub's commands with the time of the node's clock, whereas [client.Author] would
+// use the real time.
 type author struct {
 	*client.Author
 	now func() time.Time

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// In one network, member-1 uses the program of today, and the hub and member-2 use the program of a release.
-// Institutions ask each other for holds, file complaints and answer them, in both directions. RISKNET_RELEASED
-// names the released program.
+// member-1 runs the current version, while the hub and member-2 run an earlier release. They
+// exchange hold requests and complaints in both directions. RISKNET_RELEASED is the path of the
+// released program.
 func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED names no program of a release")
+		t.Skip("RISKNET_RELEASED is not set")
 	}
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
@@ -44,8 +44,8 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	n.wantResult(oldProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// exchangeHold makes one institution ask another to hold the money of an order. The other institution holds and
-// returns the money, and gets a warning about another order.
+// exchangeHold has asker request a hold on an order's money, which answerer places and then
+// returns. It also exchanges a warning about another order.
 func (n *mixedNetwork) exchangeHold(askerProgram, asker, answererProgram, answerer string) {
 	n.t.Helper()
 	order, warnedOrder := "H-"+asker, "W-"+asker
@@ -63,8 +63,8 @@ func (n *mixedNetwork) exchangeHold(askerProgram, asker, answererProgram, answer
 	n.awaitOutput("done", askerProgram, asker, "warning", "list", "--sent")
 }
 
-// fileComplaint has one institution pass a complaint to the hub, about a listing of another institution. That
-// institution confirms the listing, and the hub decides.
+// fileComplaint has filer complain about a listing by reporter. The reporter confirms the listing,
+// and the hub decides.
 func (n *mixedNetwork) fileComplaint(hubProgram, filerProgram, filer, reporterProgram, reporter string) {
 	n.t.Helper()
 	merchant := "0102/" + filer
@@ -84,14 +84,15 @@ func (n *mixedNetwork) fileComplaint(hubProgram, filerProgram, filer, reporterPr
 	n.awaitOutput("amended", filerProgram, filer, "complaint", "show", id)
 }
 
-// closeDay has an institution close a day. The hub's report of the month then includes the day.
+// closeDay submits an institution's totals for a day, and waits until the hub's monthly report
+// includes them.
 func (n *mixedNetwork) closeDay(hubProgram, program, profile string) {
 	n.t.Helper()
 	n.wantResult(program, profile, "", "report", "close", "--none", closedDay())
 	n.awaitOutput(profile, hubProgram, "hub", "report", "month", closedDay()[:7], "-o", "json")
 }
 
-// addSealingKey makes a sealing key, and adds it to the profile.
+// addSealingKey creates an encryption (sealing) key and adds it to the profile.
 func (n *mixedNetwork) addSealingKey(program, institution string) {
 	n.t.Helper()
 	n.wantResult(program, institution, "", "key", "seal", "--out", filepath.Join(n.dir, "profiles", institution+".seal"))
@@ -105,8 +106,8 @@ func (n *mixedNetwork) addSealingKey(program, institution string) {
 	}
 }
 
-// awaitOutput repeats a command until its output has a text, because changes by other nodes arrive a little
-// later.
+// awaitOutput repeats a command until its output contains text, because changes take time to reach
+// other nodes.
 func (n *mixedNetwork) awaitOutput(text, program, profile string, args ...string) {
 	n.t.Helper()
 	n.awaitMatch("("+regexp.QuoteMeta(text)+")", program, profile, args...)
@@ -116,13 +117,13 @@ func (n *mixedNetwork) awaitOutput(text, program, profile string, args ...string
 func (n *mixedNetwork) awaitMatch(pattern, program, profile string, args ...string) string {
 	n.t.Helper()
 	regex := regexp.MustCompile(pattern)
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) { // other processes; nothing tells us
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		out, err := n.run(program, profile, args...)
 		if match := regex.FindStringSubmatch(out); err == nil && match != nil {
 			return match[1]
 		}
 		if time.Now().After(deadline) {
-			n.t.Fatalf("%s %s does not say %s: %v: %s", filepath.Base(program), strings.Join(args, " "), pattern, err, out)
+			n.t.Fatalf("the output of %s %s does not match %s: %v: %s", filepath.Base(program), strings.Join(args, " "), pattern, err, out)
 		}
 	}
 }

@@ -12,16 +12,16 @@ import (
 	"time"
 )
 
-// releaseScript runs commands of the released program, one after the other. After the first error
-// it runs no more commands.
+// releaseScript runs commands of the released program in sequence. After the first error, it skips
+// all further commands.
 type releaseScript struct {
 	ctx     context.Context
 	program string
-	dir     string // of the network
+	dir     string // working directory
 	err     error
 }
 
-// reply has the fields of the program's JSON output that the script needs.
+// reply holds the fields of the program's JSON output that the script needs.
 type reply struct {
 	ID       string `json:"id"`
 	Reporter string `json:"reporter"`
@@ -47,8 +47,7 @@ func (s *releaseScript) networkPath(parts ...string) string {
 	return filepath.Join(append([]string{s.dir, "net"}, parts...)...)
 }
 
-// run runs a command with a profile, and returns its output. After an error, all later calls do
-// nothing.
+// run runs a command with a client profile and returns its output. It records any error in s.err.
 func (s *releaseScript) run(profile, input string, args ...string) []byte {
 	if s.err != nil {
 		return nil
@@ -58,7 +57,7 @@ func (s *releaseScript) run(profile, input string, args ...string) []byte {
 	return output
 }
 
-// runUnchecked runs a command that may fail. The error does not end the script.
+// runUnchecked is like run, but returns the error instead of recording it.
 func (s *releaseScript) runUnchecked(profile, input string, args ...string) ([]byte, error) {
 	cmd := s.command(profile, args...)
 	var stderr bytes.Buffer
@@ -70,8 +69,7 @@ func (s *releaseScript) runUnchecked(profile, input string, args ...string) ([]b
 	return output, nil
 }
 
-// read decodes the JSON object that a command has printed.
-func (s *releaseScript) read(output []byte) (r reply) {
+func (s *releaseScript) parseReply(output []byte) (r reply) {
 	if s.err == nil {
 		s.err = json.Unmarshal(output, &r)
 	}
@@ -87,15 +85,15 @@ func (s *releaseScript) command(profile string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// stopNetwork stops the nodes of the network, also after an interrupt.
+// stopNetwork stops all nodes, even after an interrupt.
 func (s *releaseScript) stopNetwork() error {
 	s.ctx = context.WithoutCancel(s.ctx)
 	_, err := s.runUnchecked("", "", "testnet", "down", "--dir", s.networkPath())
 	return err
 }
 
-// write creates a file beside the network, and returns its path.
-func (s *releaseScript) write(name, text string) string {
+// writeFile creates a file in the working directory and returns its path.
+func (s *releaseScript) writeFile(name, text string) string {
 	path := filepath.Join(s.dir, name)
 	if s.err == nil {
 		s.err = os.WriteFile(path, []byte(text), 0o600)
@@ -103,7 +101,7 @@ func (s *releaseScript) write(name, text string) string {
 	return path
 }
 
-// pause waits, because the released program uses the real clock.
+// pause sleeps. The script cannot fake time, because the released program uses the real clock.
 func (s *releaseScript) pause(d time.Duration) {
 	select {
 	case <-s.ctx.Done():

@@ -13,9 +13,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// tellerName is the profile of a program of the hub's own institution. Only the checks of such a
-// program are recorded in the node's journal, and only such a program receives the node's alerts.
-const tellerName = "teller"
+// localClientName is the profile of a client program of the node's own institution. The node
+// journals only the checks of such clients, and sends alerts only to them.
+const localClientName = "teller"
 
 const rules = `name: fixture
 utc_offset: "+08:00"
@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings has the settings that a test network leaves at their defaults. All of them are set here,
-// because later programs have to know every key.
+// settings sets the keys that a test network would leave at their defaults, so that later versions
+// must accept every key.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -48,7 +48,7 @@ log: {level: warn, format: json}
 dynamics: {subjects: 30000}
 `
 
-// runAll runs all commands of the script, which use as many features of a network as possible.
+// runAll runs the whole script, which exercises as many features as possible.
 func (s *releaseScript) runAll() {
 	s.configure()
 	s.admitInstitutions()
@@ -57,15 +57,15 @@ func (s *releaseScript) runAll() {
 	for _, name := range []string{"hub", "member-1", "third"} {
 		s.addSealingKey(name)
 	}
-	s.addNeighbour() // its node must not find the listings below yet
+	s.addNeighbour() // must come before the listings below exist
 	s.addQuarantinedInstitution()
 	s.reportAll("hub", "own", 1)
 	s.newEpoch()
 	s.run("auditor", "", "audit", "verify", "--save", s.networkPath("profiles", savedCheckpoint))
 	s.reportAll("member-1", "own", 2)
 	s.reportAll("third", "copy:fixture feed", 5)
-	s.run("hub", "", "rules", "publish", "--activate", "--yes", s.write("rules.yaml", rules))
-	s.run("hub", "", "rules", "publish", "--yes", s.write("later.yaml", strings.Replace(rules, "5000000", "9000000", 1)))
+	s.run("hub", "", "rules", "publish", "--activate", "--yes", s.writeFile("rules.yaml", rules))
+	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("later.yaml", strings.Replace(rules, "5000000", "9000000", 1)))
 	s.changePolicy()
 	s.makeListingsInEachState()
 	s.makeExceptions()
@@ -86,22 +86,21 @@ const (
 	savedProof      = "proof.json"
 )
 
-// configure writes all settings into the node's configuration, with the reporting id of the node's
-// institution.
+// configure adds settings and the institution's reporter id to the node's configuration.
 func (s *releaseScript) configure() {
 	changes := map[string]any{}
 	if err := yaml.Unmarshal([]byte(settings), &changes); err != nil {
 		s.err = errors.Join(s.err, err)
 	}
-	s.edit(s.networkPath("profiles", "hub.yaml"), "", func(hub map[string]any) { changes["reporter"] = hub["reporter"] })
-	node := s.networkPath("nodes", "n1", "node.yaml")
-	s.edit(node, node, func(fields map[string]any) { maps.Copy(fields, changes) })
+	s.editYAML(s.networkPath("profiles", "hub.yaml"), "", func(hub map[string]any) { changes["reporter"] = hub["reporter"] })
+	configPath := s.networkPath("nodes", "n1", "node.yaml")
+	s.editYAML(configPath, configPath, func(fields map[string]any) { maps.Copy(fields, changes) })
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 }
 
-// edit reads a YAML file, changes its fields, and writes them to another file. An empty name means
-// that nothing is written.
-func (s *releaseScript) edit(from, to string, change func(fields map[string]any)) {
+// editYAML reads a YAML file, calls change on its fields, and writes the result to the file to,
+// unless that is empty.
+func (s *releaseScript) editYAML(from, to string, change func(fields map[string]any)) {
 	if s.err != nil {
 		return
 	}
@@ -119,23 +118,23 @@ func (s *releaseScript) edit(from, to string, change func(fields map[string]any)
 	}
 }
 
-// admitInstitutions gives the hub's institution a program of its own, admits an institution
-// with a Chinese name, and leaves others in different stages.
+// admitInstitutions creates the hub's client program, admits an institution with a Chinese name,
+// and leaves four applicants in different admission stages.
 func (s *releaseScript) admitInstitutions() {
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
-		"--institution", "hub", "--name", tellerName, "--out", s.networkPath("profiles", tellerName))
-	s.copyProfile("hub", tellerName, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
+		"--institution", "hub", "--name", localClientName, "--out", s.networkPath("profiles", localClientName))
+	s.copyProfile("hub", localClientName, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
 		"signing_key": "", "cosigning_keys": "", "reporter": "", "outbox": ""})
 
 	key := s.networkPath("profiles", "third.key")
 	s.run("", "", "key", "new", "--out", key)
-	institution := s.read(s.run("hub", "", "institution", "admit", "--name", "示例支付", "--reporter-key", key+".pub"))
+	institution := s.parseReply(s.run("hub", "", "institution", "admit", "--name", "示例支付", "--reporter-key", key+".pub"))
 	s.copyProfile("member-1", "third", map[string]string{"signing_key": "third.key", "reporter": institution.Reporter, "outbox": "third.ndjson"})
 
 	for i, stages := range [][]string{{}, {"vetted"}, {"vetted", "sandbox"}, {"vetted", "suspended", "exited"}} {
 		name, key := fmt.Sprintf("示例机构%d", i+1), s.networkPath("profiles", fmt.Sprintf("applicant-%d.key", i+1))
 		s.run("", "", "key", "new", "--out", key)
-		application := s.read(s.run("hub", "", "institution", "apply", "--name", name, "--reporter-key", key+".pub", "--signing-key", key))
+		application := s.parseReply(s.run("hub", "", "institution", "apply", "--name", name, "--reporter-key", key+".pub", "--signing-key", key))
 		for _, stage := range stages {
 			s.run("hub", "", "institution", "advance", "--reporter", application.Reporter, "--to", stage, "--comment", "fixture")
 		}
@@ -146,7 +145,7 @@ func (s *releaseScript) admitInstitutions() {
 
 // copyProfile writes a copy of a profile with some changes. An empty value removes the key.
 func (s *releaseScript) copyProfile(from, to string, changes map[string]string) {
-	s.edit(s.networkPath("profiles", from+".yaml"), s.networkPath("profiles", to+".yaml"), func(fields map[string]any) {
+	s.editYAML(s.networkPath("profiles", from+".yaml"), s.networkPath("profiles", to+".yaml"), func(fields map[string]any) {
 		for key, value := range changes {
 			if fields[key] = value; value == "" {
 				delete(fields, key)
@@ -155,8 +154,8 @@ func (s *releaseScript) copyProfile(from, to string, changes map[string]string) 
 	})
 }
 
-// reportAll reports every n-th subject of spellings.tsv in each of its spellings. If the program takes
-// two spellings for different identifiers, each gets a listing of its own.
+// reportAll reports every n-th subject of spellings.tsv in all its spellings. Spellings that the
+// program treats as different identifiers get separate listings.
 func (s *releaseScript) reportAll(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
@@ -179,15 +178,15 @@ func (s *releaseScript) reportAll(profile, origin string, n int) {
 	for _, field := range []string{"code", "level", "list", "tier", "origin", "expires", "note", "note_zh"} {
 		args = append(args, "--column", field+"="+field)
 	}
-	for _, kind := range kindsOf(subjects) {
+	for _, kind := range distinctKinds(subjects) {
 		args = append(args, "--column", kind+"="+kind)
 	}
-	if got := s.read(s.run(profile, lines.String(), append(args, "-")...)); s.err == nil && got.Accepted == 0 {
+	if got := s.parseReply(s.run(profile, lines.String(), append(args, "-")...)); s.err == nil && got.Accepted == 0 {
 		s.err = fmt.Errorf("%s reported nothing", profile)
 	}
 }
 
-// newEpoch opens a second epoch, so that two token keys are in use.
+// newEpoch adds a second key for hashing identifiers, so that two are in use.
 func (s *releaseScript) newEpoch() {
 	keys := s.networkPath("nodes", "n1", "token.keys")
 	s.run("", "", "epoch", "new", "--number", "2", "--append", keys)
@@ -202,7 +201,7 @@ func (s *releaseScript) changePolicy() {
 	text, err := s.command("hub", "policy", "show", "-o", "human").Output()
 	if s.err = err; err == nil {
 		changed := strings.Replace(string(text), "fade_days: 180", "fade_days: 200", 1)
-		s.run("hub", "", "policy", "set", "--yes", s.write("policy.yaml", changed))
+		s.run("hub", "", "policy", "set", "--yes", s.writeFile("policy.yaml", changed))
 	}
 }
 
@@ -232,7 +231,7 @@ func (s *releaseScript) makeListingsInEachState() {
 // reportDevice reports a device as member-1, and returns the id of the listing.
 func (s *releaseScript) reportDevice(name string, args ...string) string {
 	s.run("member-1", name+"\n", append([]string{"list", "import", "--kind", "device", "-"}, args...)...)
-	got := s.read(s.run(tellerName, "", "list", "get", "--kind", "device", name))
+	got := s.parseReply(s.run(localClientName, "", "list", "get", "--kind", "device", name))
 	if s.err == nil && len(got.Listings) == 0 {
 		s.err = fmt.Errorf("%s is not listed", name)
 	}
@@ -246,11 +245,12 @@ func (s *releaseScript) reportDevice(name string, args ...string) string {
 var stateDevices = []string{"fixture-ended", "fixture-effective-later", "fixture-review-due", "fixture-renewed", "fixture-withdrawn",
 	"fixture-error", "fixture-suspended", "fixture-resumed", "fixture-revised", "fixture-feedback"}
 
-// makeExceptions creates protections in the network, and exceptions at the node.
+// makeExceptions creates network-wide protections and local exceptions. Both override the effect of
+// listings.
 func (s *releaseScript) makeExceptions() {
 	s.run("hub", "", "protect", "add", "--kind", "merchant", "--expires", "360d", "--covers", "示例", "--comment", "fixture", "0102/899000000009901")
 	s.run("hub", "", "protect", "add", "--kind", "device", "--expires", "300d", "--covers", "fixture", "--comment", "fixture", "6F1E2D3C-4B5A-4978-8A6B-5C4D3E2F1A0B")
-	ended := s.read(s.run("hub", "", "protect", "add", "--kind", "domain", "--expires", "90d", "--covers", "fixture", "--comment", "fixture", "protected-fixture.example"))
+	ended := s.parseReply(s.run("hub", "", "protect", "add", "--kind", "domain", "--expires", "90d", "--covers", "fixture", "--comment", "fixture", "protected-fixture.example"))
 	s.run("hub", "", "protect", "end", ended.ID, "--note", "fixture")
 	for _, e := range [][]string{{"device", "fixture-excepted", "deny"}, {"ip", "203.0.113.99", "allow"}, {"phone", "+1 202 555 0143", "observe"},
 		{"email", "LI+pay@支付.example", "allow"}} {
@@ -258,22 +258,21 @@ func (s *releaseScript) makeExceptions() {
 	}
 }
 
-// makeAlerts checks payments to two payees. The first payee is listed and lifted afterwards. The
-// second payee is listed only by the test that opens the release.
+// makeAlerts checks payments to two payees, and then lists and delists the first. The second is
+// listed later, by the test that opens the saved data.
 func (s *releaseScript) makeAlerts() {
 	for i, device := range alertedDevices {
-		s.run(tellerName, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
+		s.run(localClientName, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
 			"--amount", "9900", "--currency", "CNY")
 	}
-	s.pause(time.Second) // the node writes its journal after it has answered
+	s.pause(time.Second) // the node writes its journal asynchronously
 	s.run("member-1", alertedDevices[0]+"\n", "list", "import", "--kind", "device", "-")
-	s.run(tellerName, "", "alerts", "tail", "--follow", "--count", "1")
+	s.run(localClientName, "", "alerts", "tail", "--follow", "--count", "1")
 	s.run("member-1", "", "list", "lift", "--kind", "device", alertedDevices[0])
-	s.run(tellerName, "", "alerts", "tail", "--follow", "--count", "2")
+	s.run(localClientName, "", "alerts", "tail", "--follow", "--count", "2")
 }
 
-// alertedDevices has two payees. The released program has sent alerts that the first was listed and
-// lifted. The second has no listing yet.
+// alertedDevices are the two payees of makeAlerts.
 var alertedDevices = []string{"fixture-looked-back", "fixture-not-listed-yet"}
 
 func alertedTransaction(i int) string { return fmt.Sprintf("T-%d", i+1) }

@@ -29,9 +29,9 @@ const (
 )
 
 // surveyProfiles calls survey with the clients of two profiles.
-func surveyProfiles(ctx context.Context, hub, teller string) ([]Fact, error) {
+func surveyProfiles(ctx context.Context, hub, localClient string) ([]Fact, error) {
 	var clients []*client.Client
-	for _, file := range []string{hub, teller} {
+	for _, file := range []string{hub, localClient} {
 		profile, err := client.LoadProfile(file)
 		if err != nil {
 			return nil, err
@@ -46,10 +46,10 @@ func surveyProfiles(ctx context.Context, hub, teller string) ([]Fact, error) {
 	return survey(ctx, clients[0], clients[1], time.Now())
 }
 
-// survey reads all of a node's state that can be read without knowing an identifier. The hub can read
-// most of it. The teller, a program of the node's own institution, reads alerts, the inbox and similar
-// data. Now is the node's time.
-func survey(ctx context.Context, hub, teller *client.Client, now time.Time) ([]Fact, error) {
+// survey reads all node state that is readable without knowing an identifier. It reads most of it
+// as the hub. localClient belongs to the node's own institution, and reads alerts, the inbox and
+// similar data. now is the node's time.
+func survey(ctx context.Context, hub, localClient *client.Client, now time.Time) ([]Fact, error) {
 	s := &surveyor{ctx: ctx, hub: hub}
 	s.addError(hub.Export(ctx, true, func(l *apiv1.Listing) error { s.addMessage("listing "+l.Id, l); return nil }))
 	s.readInstitutions()
@@ -58,13 +58,13 @@ func survey(ctx context.Context, hub, teller *client.Client, now time.Time) ([]F
 	if s.addError(err); err == nil {
 		s.addFact("policy", client.WritePolicy(policy))
 	}
-	lives, otherDays, err := hub.Lives(ctx)
+	lives, defaultDays, err := hub.Lives(ctx)
 	s.addError(err)
 	codes := []map[string]any{}
 	for _, life := range lives {
 		codes = append(codes, map[string]any{"Code": life.Code, "Days": life.Days})
 	}
-	s.addFact("lives", map[string]any{"codes": codes, "others": otherDays})
+	s.addFact("lives", map[string]any{"codes": codes, "others": defaultDays})
 	protections, err := hub.Protections(ctx)
 	s.addError(err)
 	for _, p := range protections {
@@ -75,14 +75,14 @@ func survey(ctx context.Context, hub, teller *client.Client, now time.Time) ([]F
 	for i, o := range overrides {
 		s.addMessage(fmt.Sprintf("override %d", i), o)
 	}
-	s.addError(teller.WatchAlerts(ctx, 0, false, func(a *apiv1.Alert) error {
+	s.addError(localClient.WatchAlerts(ctx, 0, false, func(a *apiv1.Alert) error {
 		s.addMessage(fmt.Sprintf("%s %d", factAlert, a.Cursor), a)
 		return nil
 	}))
 	s.readComplaints()
 	s.readPermits()
 	s.readClosedDays(now)
-	s.readInstitutionData(teller)
+	s.readInstitutionData(localClient)
 	s.readDrafts(now)
 	return s.facts, s.err
 }
@@ -123,8 +123,8 @@ func (s *surveyor) readInstitutions() {
 	}
 }
 
-// readNetwork records the rule sets with their sources, the epochs, and the size and root of each node's
-// ledger.
+// readNetwork records the rule sets, the token key epochs, and the size and root hash of each
+// node's ledger.
 func (s *surveyor) readNetwork() {
 	sets, err := s.hub.RuleSets(s.ctx)
 	s.addError(err)
@@ -140,7 +140,7 @@ func (s *surveyor) readNetwork() {
 	uses, err := s.hub.EpochUses(s.ctx)
 	s.addError(err)
 	for _, use := range uses {
-		// The number of listings in force depends on today's clock, so it is left out.
+		// The number of active listings depends on the current time, so it is omitted.
 		s.addFact(fmt.Sprintf("epoch %d", use.Number), map[string]any{"live": use.Live})
 	}
 	rows, err := s.hub.Status(s.ctx)
@@ -156,7 +156,7 @@ func lastAlert(facts []Fact) (last uint64) {
 	for _, f := range facts {
 		var cursor uint64
 		if strings.HasPrefix(f.ID, factAlert) {
-			_, _ = fmt.Sscanf(f.ID, factAlert+" %d", &cursor) // survey has written this text, so it can be parsed
+			_, _ = fmt.Sscanf(f.ID, factAlert+" %d", &cursor) // survey wrote this id, so parsing cannot fail
 			last = max(last, cursor)
 		}
 	}

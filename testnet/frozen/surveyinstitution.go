@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Types of facts that only the node stores. They are not part of the network's state, so backups do
-// not have them.
+// Types of facts that are local to the node. They are not replicated, so backups do not contain
+// them.
 const (
 	factHold    = "hold"
 	factWarning = "warning"
@@ -25,7 +25,7 @@ const (
 	factPayer   = "identified"
 )
 
-// readComplaints records the complaints, with the sealed texts that the hub can read, and the days without
+// readComplaints records the complaints, their decrypted texts, and the holidays that extend
 // deadlines.
 func (s *surveyor) readComplaints() {
 	var ids []string
@@ -54,7 +54,8 @@ func (s *surveyor) readComplaints() {
 	}
 }
 
-// readPermits records the permits, the codes of institutions, and the requests that wait for the hub.
+// readPermits records the product permits, the institution codes, and the requests that await the
+// hub's answer.
 func (s *surveyor) readPermits() {
 	permits, err := s.hub.Permits(s.ctx, "", "")
 	if s.addError(err); err == nil {
@@ -63,22 +64,21 @@ func (s *surveyor) readPermits() {
 	codes, err := s.hub.InstitutionCodes(s.ctx)
 	s.addError(err)
 	s.addFact("codes", codes)
-	waiting, err := s.hub.WaitingPermits(s.ctx)
+	pendingPermits, err := s.hub.WaitingPermits(s.ctx)
 	s.addError(err)
-	for _, w := range waiting {
+	for _, w := range pendingPermits {
 		s.addError(w.Err)
 		s.addFact(factPassed+" "+w.ID, map[string]any{"by": w.Institution, "product": w.Product, "acquirer": w.Acquirer})
 	}
-	passed, err := s.hub.PassedToHub(s.ctx)
+	forwarded, err := s.hub.PassedToHub(s.ctx)
 	s.addError(err)
-	for _, p := range passed {
+	for _, p := range forwarded {
 		s.addError(p.Err)
 		s.addFact(factPassed+" "+p.ID, map[string]any{"by": p.Institution, "text": string(p.Text)})
 	}
 }
 
-// readClosedDays records the figures of closed days that the hub can read, and whether the ledger has their
-// commitments.
+// readClosedDays records the submitted daily totals, and whether the ledger contains their hashes.
 func (s *surveyor) readClosedDays(now time.Time) {
 	from, to := now.AddDate(-1, 0, 0).Format(time.DateOnly), now.Format(time.DateOnly)
 	days, err := s.hub.KeptDays(s.ctx, from, to, false)
@@ -97,19 +97,19 @@ func (s *surveyor) readClosedDays(now time.Time) {
 	}
 }
 
-// readInstitutionData records what a program of the node's institution can read: hold requests, warnings,
-// partners, the inbox, and the outcomes of payments.
-func (s *surveyor) readInstitutionData(teller *client.Client) {
-	s.addError(teller.Holds(s.ctx, &apiv1.ListHoldsRequest{}, func(h *apiv1.Hold) error { s.addMessage(factHold+" "+h.Id, h); return nil }))
-	s.addError(teller.Warnings(s.ctx, &apiv1.ListWarningsRequest{}, func(w *apiv1.OrderWarning) error { s.addMessage(factWarning+" "+w.Id, w); return nil }))
-	partners, err := teller.Partners(s.ctx)
+// readInstitutionData records the data of the node's own institution: hold requests, warnings,
+// partners, the inbox and payment outcomes.
+func (s *surveyor) readInstitutionData(localClient *client.Client) {
+	s.addError(localClient.Holds(s.ctx, &apiv1.ListHoldsRequest{}, func(h *apiv1.Hold) error { s.addMessage(factHold+" "+h.Id, h); return nil }))
+	s.addError(localClient.Warnings(s.ctx, &apiv1.ListWarningsRequest{}, func(w *apiv1.OrderWarning) error { s.addMessage(factWarning+" "+w.Id, w); return nil }))
+	partners, err := localClient.Partners(s.ctx)
 	s.addError(err)
 	for _, p := range partners {
 		s.addMessage(factPartner+" "+p.Institution, p)
 	}
-	s.addError(teller.Inbox(s.ctx, 0, nil, func(e *apiv1.InboxEntry) error { s.addMessage(factInbox+" "+e.Id, e); return nil }))
+	s.addError(localClient.Inbox(s.ctx, 0, nil, func(e *apiv1.InboxEntry) error { s.addMessage(factInbox+" "+e.Id, e); return nil }))
 	for _, outcome := range []string{"charged_back", "confirmed_good"} {
-		_, err := teller.Decisions(s.ctx, &apiv1.ListDecisionsRequest{Outcome: outcome}, func(page *apiv1.ListDecisionsResponse) error {
+		_, err := localClient.Decisions(s.ctx, &apiv1.ListDecisionsRequest{Outcome: outcome}, func(page *apiv1.ListDecisionsResponse) error {
 			for _, d := range page.Decisions {
 				s.addMessage(factOutcome+" "+d.Id, d)
 			}
@@ -121,14 +121,14 @@ func (s *surveyor) readInstitutionData(teller *client.Client) {
 	for field, value := range map[string]string{"payer.phone": identifiedPhone, "device": identifiedDevice, "payer.ip": listedAddress} {
 		s.addError(q.Set(field, value))
 	}
-	answer, err := teller.Check(s.ctx, &q)
+	answer, err := localClient.Check(s.ctx, &q)
 	if s.addError(err); err == nil {
 		s.addFact(factPayer, map[string]any{"advice": answer.Advice, "listed": answer.Listed})
 	}
 }
 
-// readDrafts records the commands that lack a signature. It does not use client.Drafts, which signs the
-// call with today's time, because the node's clock may be set to another time.
+// readDrafts records the commands that await a signature. It cannot use client.Drafts, which signs
+// with the real time, because the node's clock may differ.
 func (s *surveyor) readDrafts(now time.Time) {
 	network, err := s.hub.Network(s.ctx)
 	s.addError(err)

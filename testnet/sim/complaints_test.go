@@ -15,20 +15,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// disputedMerchant was listed by two institutions with the highest proof, so payments to it are
-// denied. A third institution files complaints about both listings.
+// disputedMerchant is a test case. Two institutions have listed the merchant with the strongest
+// evidence, so payments to it are denied. A third institution files complaints about the listings.
 type disputedMerchant struct {
 	name     string
 	openedOn int                          // day of the complaint
-	listing  int                          // 1 or 2 if the complaint is about only one of the listings
+	listing  int                          // 1 or 2 to dispute only that listing; 0 for both
 	answers  map[int]risk.ComplaintAnswer // answers to the complaint, by day
-	// The result of a check on each of the test's days: the advice, with * while a listing is shown
-	// as disputed, or "clear".
+	// advices is the expected advice on each of testDays. A * marks a disputed listing, and "clear"
+	// means not listed.
 	advices    string
-	finalState string // final state of the complaint
+	finalState string
 }
 
-// testDays are the days on which the test acts and checks payments. No deadline ends on one of them.
+// testDays are the days on which the test acts and checks payments. No deadline falls on any of
+// them.
 var testDays = []int{0, 4, 8, 22, 46, 58, 104}
 
 func answerWith(a risk.ComplaintAct) risk.ComplaintAnswer { return risk.ComplaintAnswer{Act: a} }
@@ -37,7 +38,7 @@ var confirmAnswer = risk.ComplaintAnswer{Act: risk.Confirm, Basis: risk.FactsChe
 
 const leavingReporter = "a reporter leaves, and the hub does nothing"
 
-// merchants has the rows of the table in docs/complaints.md, and some special cases.
+// merchants covers the rows of the table in docs/complaints.md, and some special cases.
 var merchants = []disputedMerchant{
 	{name: "both reporters do not answer", advices: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
 	{name: "only one reporter is asked, and does not answer", listing: 1, advices: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
@@ -55,24 +56,24 @@ var merchants = []disputedMerchant{
 		advices: "deny* deny* step_up step_up step_up step_up step_up", finalState: "amended"},
 	{name: "the hub overturns", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Overturn)}, advices: "deny* deny* clear clear clear clear clear", finalState: "overturned"},
 	{name: "the filer cancels the complaint", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Cancel)}, advices: "deny* deny deny deny deny deny deny", finalState: "cancelled"},
-	// Days 48 to 55 do not count for deadlines.
+	// Days 48 to 55 are holidays, which do not count towards deadlines.
 	{name: "a holiday extends the deadlines", openedOn: 46, advices: "deny deny deny deny deny* deny* clear", finalState: "lapsed"},
 	{name: leavingReporter, openedOn: 46, listing: 2, advices: "deny deny deny deny deny* deny* step_up", finalState: "lapsed"},
 	{name: "a reporter has left", openedOn: 58, answers: map[int]risk.ComplaintAnswer{58: confirmAnswer}, advices: "deny deny deny deny deny deny* step_up*", finalState: "confirmed"},
 }
 
-// longRun is a simulated network in which months pass.
+// longRun is a simulated network for tests that span months.
 type longRun struct {
 	*testing.T
 	*World
 	day        int
-	down       string // the node that is not started
-	size       uint64 // size of the ledger with the last command
+	down       string // a node that advanceClock leaves stopped
+	size       uint64 // ledger size after the last command
 	listings   map[string][]risk.ListingID
 	complaints map[string][]risk.ID
 }
 
-// newLongRun starts a network of four nodes, or of one node for each of the given institutions.
+// newLongRun starts a network with one node per given institution, or four nodes by default.
 func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, end func()) {
 	t.Helper()
 	world, err := newWorld(settings{seed: 1, dir: dir, nodes: max(4, len(institutions)), institutions: institutions, log: simLog()})
@@ -97,8 +98,8 @@ func (w *longRun) advanceToDay(day int) {
 	w.advanceClock(time.Duration(day) * 24 * time.Hour)
 }
 
-// advanceClock moves the clock. The nodes are stopped meanwhile, so the simulation of months takes
-// little time.
+// advanceClock moves the clock to target. It stops the nodes meanwhile, so that skipping months is
+// fast.
 func (w *longRun) advanceClock(target time.Duration) {
 	w.Helper()
 	for _, m := range w.machines {
@@ -143,7 +144,7 @@ func (w *longRun) awaitReady() {
 	}
 }
 
-// runAs runs a function with the client and the keys of an institution.
+// runAs calls run with an institution's client and signing keys.
 func (w *longRun) runAs(name string, run func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error)) *apiv1.Receipt {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
@@ -176,8 +177,9 @@ func (l *lastReceipt) Do(ctx context.Context, p risk.Params, items []risk.Item, 
 	return l.receipt, err
 }
 
-// numbersOf returns merchant numbers that are made from names. A number cannot have a comma.
-func numbersOf(names []string) string {
+// merchantNumbers derives merchant numbers from names, one per line. It removes commas, which are
+// not allowed.
+func merchantNumbers(names []string) string {
 	return "0102/" + strings.ReplaceAll(strings.Join(names, "\n0102/"), ",", "")
 }
 
@@ -194,7 +196,7 @@ func (w *longRun) reportMerchants(institution string, names []string) {
 				return nil, err
 			}
 		}
-		rows, err := template.OpenRows(strings.NewReader(numbersOf(names)), time.Time{}, client.RowOptions{Format: client.FormatValues, Identity: "merchant"})
+		rows, err := template.OpenRows(strings.NewReader(merchantNumbers(names)), time.Time{}, client.RowOptions{Format: client.FormatValues, Identity: "merchant"})
 		if err != nil {
 			return nil, err
 		}
@@ -227,7 +229,7 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 			complaints = append(complaints, client.Complaining{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
 		}
 	}
-	return refusals(w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
+	return countRefusals(w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		return client.Complain(ctx, a, complaints)
 	}))
 }
@@ -259,13 +261,13 @@ func (w *longRun) sendAnswers() {
 		receipt := w.runAs(institution, func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 			return client.AnswerComplaints(ctx, a, answers[institution])
 		})
-		if n := refusals(receipt); n > 0 {
+		if n := countRefusals(receipt); n > 0 {
 			w.Errorf("day %d: %d acts of %s are refused: %v", w.day, n, institution, receipt.Outcomes)
 		}
 	}
 }
 
-func refusals(receipt *apiv1.Receipt) (n int) {
+func countRefusals(receipt *apiv1.Receipt) (n int) {
 	for _, result := range receipt.Outcomes {
 		if result.Status == risk.Refused.String() {
 			n++
@@ -274,7 +276,7 @@ func refusals(receipt *apiv1.Receipt) (n int) {
 	return n
 }
 
-// compareAnswers compares the answers of each node with the table.
+// compareAnswers compares each node's advice with the expected advice for today.
 func (w *longRun) compareAnswers() {
 	w.Helper()
 	for _, node := range w.machines {
@@ -284,36 +286,36 @@ func (w *longRun) compareAnswers() {
 		}
 		for _, m := range merchants {
 			want := strings.Fields(m.advices)[slices.Index(testDays, w.day)]
-			if got := w.ask(c, m.name); got != want {
-				w.Errorf("day %d: %s: %s says %s, want %s", w.day, m.name, node.Name, got, want)
+			if got := w.checkMerchant(c, m.name); got != want {
+				w.Errorf("day %d: %s: %s advises %s, want %s", w.day, m.name, node.Name, got, want)
 			}
 		}
 		c.Close()
 	}
 }
 
-func (w *longRun) ask(c *client.Client, name string) string {
+func (w *longRun) checkMerchant(c *client.Client, name string) string {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
 	defer cancel()
 	q := client.Question{MinSize: w.size}
-	if err := q.Set("payee.merchant", numbersOf([]string{name})); err != nil {
+	if err := q.Set("payee.merchant", merchantNumbers([]string{name})); err != nil {
 		w.Fatal(err)
 	}
-	v, err := c.Check(ctx, &q)
+	answer, err := c.Check(ctx, &q)
 	if err != nil {
 		w.Fatalf("day %d: %s: %v", w.day, name, err)
 	}
-	if !v.Listed {
+	if !answer.Listed {
 		return "clear"
 	}
-	if slices.ContainsFunc(v.Reasons, func(r *apiv1.Reason) bool { return r.State == "disputed" }) {
-		return v.Advice + "*"
+	if slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.State == "disputed" }) {
+		return answer.Advice + "*"
 	}
-	return v.Advice
+	return answer.Advice
 }
 
-// The table in docs/complaints.md is true for real nodes over three months.
+// The table in docs/complaints.md must hold for real nodes over three simulated months.
 func TestComplaintsOverMonths(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -323,13 +325,13 @@ func TestComplaintsOverMonths(t *testing.T) {
 		for _, m := range merchants {
 			names = append(names, m.name)
 		}
-		for i := range 400 { // correct reports, so that a few errors hardly lower the weight of the reporters
+		for i := range 400 { // many correct reports keep the reporters' reputation high
 			names = append(names, fmt.Sprint("bad ", i))
 		}
 		w.reportMerchants("member-1", names)
 		w.reportMerchants("member-2", names)
 		w.runAs("member-3", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
-			var confirmed []risk.ListingID // each confirmed listing makes 20 reports count as correct; see risk.GoodReportsPerConfirmation
+			var confirmed []risk.ListingID // each confirmation vouches for 20 reports
 			for i := range 20 {
 				confirmed = append(confirmed, w.listings[fmt.Sprint("bad ", i)]...)
 			}
@@ -361,8 +363,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 	})
 }
 
-// compareInboxes compares the inbox entries of the reporter and of the filer while nobody answers
-// the complaint.
+// compareInboxes checks the reporter's and the filer's inbox entries for an unanswered complaint.
 func (w *longRun) compareInboxes() {
 	w.Helper()
 	for index, entryTypes := range map[int]map[int]string{1: {4: "complaint_waits", 8: "complaint_late", 22: "complaint_ended"}, 3: {4: "complaint_moved", 8: "complaint_moved", 22: "complaint_ended"}} {
@@ -393,7 +394,6 @@ func (w *longRun) compareInboxes() {
 	}
 }
 
-// runEvents runs all events of the day.
 func (w *longRun) runEvents() {
 	w.Helper()
 	sendAsHub := func(p risk.Params) {

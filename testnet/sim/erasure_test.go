@@ -24,8 +24,8 @@ const (
 	sealedText = "the terminal changed hands in March"
 )
 
-// wantTextInFiles fails unless a file has one of the texts. The path is the file, or a directory with files. If
-// want is false, no file may have any of the texts.
+// wantTextInFiles searches the file or directory at path for the texts. If want is true, at least
+// one must occur. Otherwise none may occur.
 func (w *longRun) wantTextInFiles(path string, want bool, texts ...[]byte) {
 	w.Helper()
 	var files []string
@@ -40,12 +40,11 @@ func (w *longRun) wantTextInFiles(path string, want bool, texts ...[]byte) {
 		return err
 	})
 	if err != nil || (len(files) > 0) != want {
-		w.Errorf("%.40q is in %q, want some: %t (%v)", texts[0], files, want, err)
+		w.Errorf("found %.40q in the files %q, want it present: %t (error: %v)", texts[0], files, want, err)
 	}
 }
 
-// readWithoutHoles returns the data of a file without its holes, which are ranges without data. Most of a node's file
-// is holes.
+// readWithoutHoles reads a sparse file, skipping its holes. A node's files consist mostly of holes.
 func readWithoutHoles(path string) (data []byte, err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -66,15 +65,16 @@ func readWithoutHoles(path string) (data []byte, err error) {
 	return data, nil
 }
 
-// splitBytes cuts sealed words into pieces, because a file may store them in blocks.
-func splitBytes(body []byte) (pieces [][]byte) {
-	for offset := 0; offset+32 <= len(body); offset += 32 {
-		pieces = append(pieces, body[offset:offset+32])
+// splitBytes cuts ciphertext into pieces to search for, because a file may not store it
+// contiguously.
+func splitBytes(ciphertext []byte) (pieces [][]byte) {
+	for offset := 0; offset+32 <= len(ciphertext); offset += 32 {
+		pieces = append(pieces, ciphertext[offset:offset+32])
 	}
 	return pieces
 }
 
-// addSealingKey makes a sealing key for an institution.
+// addSealingKey registers an encryption (sealing) key for an institution.
 func (w *longRun) addSealingKey(name string) (private []byte) {
 	w.Helper()
 	private, public, err := sealed.NewKey()
@@ -92,7 +92,7 @@ func (w *longRun) addSealingKey(name string) (private []byte) {
 	return private
 }
 
-// backup writes a backup of a node that has all commands so far, and returns its path.
+// backup backs up a node once it has caught up, and returns the file's path.
 func (w *longRun) backup(m *machine, name string) string {
 	w.Helper()
 	if err := m.running().AwaitSize(context.Background(), w.size); err != nil {
@@ -158,7 +158,7 @@ func (w *longRun) cleanNode(m *machine) {
 	w.awaitReady()
 }
 
-// readSealedWords returns the sealed words of a complaint from a node.
+// readSealedWords returns the encrypted text of a complaint from a node.
 func (w *longRun) readSealedWords(m *machine, id risk.ID) []byte {
 	w.Helper()
 	c, err := w.dial("reader", m.Institution, m)
@@ -173,9 +173,9 @@ func (w *longRun) readSealedWords(m *machine, id risk.ID) []byte {
 	return got.Steps[0].Words
 }
 
-// A third institution has its own keys, the token key, the files of its node and a backup. A search in
-// these files finds the data that every member may read, and the sealed words only in their sealed
-// form.
+// An uninvolved institution can search its node's files and backups. It may find public notes
+// there, but complaint texts only as ciphertext. After the hub erases a complaint's text, the
+// ciphertext must disappear too.
 func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -183,16 +183,16 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		defer end()
 		w.reportMerchants("member-1", []string{"one"})
 		w.addSealingKey("member-1")
-		third := w.machines[3]
-		ownKey := w.addSealingKey(third.Institution)
-		id, body := w.fileSealedComplaint("one")
+		uninvolved := w.machines[3]
+		ownKey := w.addSealingKey(uninvolved.Institution)
+		id, ciphertext := w.fileSealedComplaint("one")
 
-		earlierBackup := w.backup(third, "before")
+		earlierBackup := w.backup(uninvolved, "before")
 		w.wantTextInFiles(dir, true, []byte(publicNote))
-		w.wantTextInFiles(earlierBackup, true, splitBytes(body)...)
+		w.wantTextInFiles(earlierBackup, true, splitBytes(ciphertext)...)
 		w.wantTextInFiles(dir, false, []byte(sealedText))
-		if _, err := sealed.Open(w.readSealedWords(third, id), ownKey); !errors.Is(err, sealed.ErrNotForYou) {
-			t.Errorf("a third institution can open the words: %v", err)
+		if _, err := sealed.Open(w.readSealedWords(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNotForYou) {
+			t.Errorf("an uninvolved institution can decrypt the text: %v", err)
 		}
 
 		w.runAs("hub", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
@@ -200,27 +200,28 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		})
 		for _, m := range w.machines {
 			if got := w.readSealedWords(m, id); len(got) > 0 {
-				t.Errorf("%s still returns %d bytes of words", m.Name, len(got))
+				t.Errorf("%s still returns %d bytes of the erased text", m.Name, len(got))
 			}
 		}
-		laterBackup := w.backup(third, "after")
-		w.wantTextInFiles(laterBackup, false, splitBytes(body)...)
+		laterBackup := w.backup(uninvolved, "after")
+		w.wantTextInFiles(laterBackup, false, splitBytes(ciphertext)...)
 
-		w.restoreBackup(third, earlierBackup)
-		if got := w.readSealedWords(third, id); len(got) > 0 {
-			t.Errorf("a node from an older backup still returns %d bytes of words", len(got))
+		w.restoreBackup(uninvolved, earlierBackup)
+		if got := w.readSealedWords(uninvolved, id); len(got) > 0 {
+			t.Errorf("a node from an older backup still returns %d bytes of the erased text", len(got))
 		}
-		w.wantTextInFiles(w.backup(third, "later"), false, splitBytes(body)...)
-		for _, m := range w.machines { // its files can have erased words until it is cleaned
+		w.wantTextInFiles(w.backup(uninvolved, "later"), false, splitBytes(ciphertext)...)
+		for _, m := range w.machines { // erased data may stay in the files until they are cleaned
 			w.cleanNode(m)
-			w.wantTextInFiles(m.Dir, false, splitBytes(body)...)
+			w.wantTextInFiles(m.Dir, false, splitBytes(ciphertext)...)
 		}
-		w.readSealedWords(third, id) // fails unless the complaint is still there
+		w.readSealedWords(uninvolved, id) // the complaint itself must still exist
 	})
 }
 
-// fileSealedComplaint files a complaint about a merchant, with words that only the reporter can open.
-func (w *longRun) fileSealedComplaint(name string) (id risk.ID, body []byte) {
+// fileSealedComplaint files a complaint about a merchant, with a text that only the reporter can
+// decrypt.
+func (w *longRun) fileSealedComplaint(name string) (id risk.ID, ciphertext []byte) {
 	w.Helper()
 	_, id = client.NewReceipt()
 	w.runAs("member-2", func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {
@@ -232,8 +233,8 @@ func (w *longRun) fileSealedComplaint(name string) (id risk.ID, body []byte) {
 		if err != nil {
 			return nil, err
 		}
-		body = sealedWords.Data
+		ciphertext = sealedWords.Data
 		return client.Complain(ctx, a, []client.Complaining{{Filing: risk.Filing{Listing: w.listings[name][0], Complaint: id, Ground: risk.WrongFacts}, Words: sealedWords}})
 	})
-	return id, body
+	return id, ciphertext
 }

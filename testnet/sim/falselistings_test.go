@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// endListingsFunc ends listings that were all made by one command.
+// endListingsFunc ends listings that were all created by one command.
 type endListingsFunc func(ctx context.Context, a *client.Author, ids []risk.ListingID) (*apiv1.Receipt, error)
 
 func endByUndo(ctx context.Context, a *client.Author, ids []risk.ListingID) (*apiv1.Receipt, error) {
@@ -24,7 +24,7 @@ func endByLift(reason risk.LiftReason) endListingsFunc {
 	}
 }
 
-// checkPayment checks a payment to a merchant at one node, and returns the answer.
+// checkPayment checks a payment to a merchant at one node, and returns the advice.
 func (w *longRun) checkPayment(node *machine, shop string) string {
 	w.Helper()
 	c, err := w.dial("shop", node.Institution, node)
@@ -32,21 +32,21 @@ func (w *longRun) checkPayment(node *machine, shop string) string {
 		w.Fatal(err)
 	}
 	defer c.Close()
-	return w.ask(c, shop)
+	return w.checkMerchant(c, shop)
 }
 
-// Three institutions list a competitor's merchants each Friday, with the highest proof. They take the listings back in
-// the night, each in another way. The first time may be a mistake. After some Fridays, new listings no longer stop
-// payments.
+// Three institutions falsely list a competitor's merchants every Friday and retract the listings
+// overnight, each in a different way. The first time could be a mistake. After a few weeks, their
+// new listings must no longer stop payments.
 func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 	dir := t.TempDir()
 	attackers := []struct {
 		name           string
 		end            endListingsFunc
-		effectiveWeeks int // on how many Fridays payments are stopped
+		effectiveWeeks int // number of weeks in which the listings stop payments
 	}{
 		{"member-1", endByUndo, 2},
-		{"member-2", endByLift(risk.LiftWithdrawn), 6}, // there can be good reasons to withdraw reports
+		{"member-2", endByLift(risk.LiftWithdrawn), 6}, // withdrawals can be legitimate
 		{"member-3", endByLift(risk.LiftError), 2},
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 					want = "observe"
 				}
 				if got := w.checkPayment(w.machines[4], shops[7]); got != want {
-					t.Errorf("Friday %d: %s has a competitor's payment answered with %s, want %s", week+1, attacker.name, got, want)
+					t.Errorf("Friday %d: advice for a merchant listed by %s: got %s, want %s", week+1, attacker.name, got, want)
 				}
 				w.endListings(attacker.name, attacker.end, shops)
 			}
@@ -82,10 +82,10 @@ func (w *longRun) endListings(institution string, end endListingsFunc, shops []s
 	receipt := w.runAs(institution, func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		return end(ctx, a, ids)
 	})
-	if n := refusals(receipt); n > 0 {
+	if n := countRefusals(receipt); n > 0 {
 		w.Errorf("day %d: %d of the listings of %s stay: %v", w.day, n, institution, receipt.Outcomes)
 	}
 	if got := w.checkPayment(w.machines[4], shops[7]); got != "clear" {
-		w.Errorf("day %d: a payment that %s had listed is answered with %s", w.day, institution, got)
+		w.Errorf("day %d: after %s retracted its listings: got %s, want clear", w.day, institution, got)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// dayCloser closes days and reports months for institutions that have sealing keys.
+// dayCloser submits institutions' encrypted daily payment totals, which is called closing a day.
 type dayCloser struct {
 	*longRun
 	keys map[string]string // paths of the keys, by institution
@@ -64,7 +64,7 @@ func (c *dayCloser) closeDay(institution, date string, amount int64) error {
 	})
 }
 
-// wantMonth compares an institution's report of January with the expected one.
+// wantMonth checks the report for January 2000 as an institution sees it.
 func (c *dayCloser) wantMonth(institution, want string) {
 	c.Helper()
 	var got string
@@ -83,20 +83,20 @@ func (c *dayCloser) wantMonth(institution, want string) {
 	}
 }
 
-// Closed days wait at the institution's node while nodes of the hub are down. If the institution's
-// node loses them, it gets them back from the hub. No other node has any of their data.
+// Daily totals wait at the institution's node while the hub is down. If that node loses them, it
+// fetches them back from the hub. No other node stores them.
 func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w, end := newLongRun(t, dir)
 		defer end()
 		c := &dayCloser{w, map[string]string{}}
-		hub, memberNode, third := w.machines[0], w.machines[1], w.machines[3]
+		hub, memberNode, uninvolved := w.machines[0], w.machines[1], w.machines[3]
 		if hub.Institution != "hub" || memberNode.Institution != "member-1" {
 			t.Fatalf("the first nodes are of %s and %s", hub.Institution, memberNode.Institution)
 		}
 		if err := c.closeDay("member-1", "1999-12-31", 1); err == nil {
-			t.Error("a day is closed without a key")
+			t.Error("closing a day succeeded without an encryption key")
 		}
 		c.addSealingKey("hub")
 		c.addSealingKey("member-1")
@@ -108,7 +108,7 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		time.Sleep(time.Second)
 		c.wantMonth("hub", "closed 1, late [], missing [], 100 fen")
 
-		w.down = memberNode.Name // down on the day when it should have closed the second day
+		w.down = memberNode.Name // so it misses the deadline for January 2
 		w.advanceToDay(2)
 		c.wantMonth("hub", "closed 1, late [], missing [{member-1 2000-01-02 2000-01-02 0}], 100 fen")
 		w.down = hub.Name
@@ -137,19 +137,19 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		time.Sleep(70 * time.Second)
 		c.wantMonth("member-1", fullReport)
 
-		var sealed [][]byte
+		var ciphertextPieces [][]byte
 		if err := c.runAt("hub", func(ctx context.Context, node *client.Client) error {
 			days, err := node.KeptDays(ctx, "2000-01-01", "2000-01-31", false)
 			for _, day := range days {
-				sealed = append(sealed, splitBytes(day.Sealed)...)
+				ciphertextPieces = append(ciphertextPieces, splitBytes(day.Sealed)...)
 			}
 			return err
-		}); err != nil || len(sealed) == 0 {
+		}); err != nil || len(ciphertextPieces) == 0 {
 			t.Fatalf("the hub's node returns no days: %v", err)
 		}
-		w.wantTextInFiles(hub.data(), true, sealed...)
-		w.wantTextInFiles(memberNode.data(), true, sealed...)
-		w.wantTextInFiles(third.data(), false, sealed...) // state, ledger and log
-		w.wantTextInFiles(w.backup(third, "backup"), false, sealed...)
+		w.wantTextInFiles(hub.data(), true, ciphertextPieces...)
+		w.wantTextInFiles(memberNode.data(), true, ciphertextPieces...)
+		w.wantTextInFiles(uninvolved.data(), false, ciphertextPieces...) // state, ledger and log
+		w.wantTextInFiles(w.backup(uninvolved, "backup"), false, ciphertextPieces...)
 	})
 }

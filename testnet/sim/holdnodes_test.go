@@ -14,26 +14,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// allowAndHold allows a request at the acquirer's node, and holds the whole amount.
-func (d *holdNetwork) allowAndHold(id string) {
-	d.Helper()
-	if err := errors.Join(d.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "allow"}),
-		d.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "held", Amount: 500_00, PaidBy: "member-1", OrderAmount: 500_00})); err != nil {
-		d.Error(err)
+// allowAndHold approves a request to hold an order's money at the acquirer's node, and holds the
+// full amount.
+func (network *holdNetwork) allowAndHold(id string) {
+	network.Helper()
+	if err := errors.Join(network.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "allow"}),
+		network.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "held", Amount: 500_00, PaidBy: "member-1", OrderAmount: 500_00})); err != nil {
+		network.Error(err)
 	}
 }
 
 // disconnect disconnects two nodes until reconnect is called.
-func (d *holdNetwork) disconnect(node, other *machine) (reconnect func()) {
+func (network *holdNetwork) disconnect(node, other *machine) (reconnect func()) {
 	setCut := func(isCut bool) {
-		d.Switch.Set(node.Name, other.Name, func(f *Faults) { f.Cut = isCut })
-		d.Switch.Set(other.Name, node.Name, func(f *Faults) { f.Cut = isCut })
+		network.Switch.Set(node.Name, other.Name, func(f *Faults) { f.Cut = isCut })
+		network.Switch.Set(other.Name, node.Name, func(f *Faults) { f.Cut = isCut })
 	}
 	setCut(true)
 	return func() { setCut(false) }
 }
 
-// twoNodePairs has a wallet and an acquirer with two nodes each.
+// twoNodePairs is a network in which a wallet provider and an acquirer have two nodes each.
 type twoNodePairs struct {
 	*holdNetwork
 	wallets, acquirers []*machine
@@ -53,7 +54,7 @@ func (p *twoNodePairs) runAsHub(command risk.Params) {
 	})
 }
 
-// Two persons answer one request at two nodes, and one of the nodes is disconnected.
+// Two people answer one request differently at two nodes that are disconnected from each other.
 func (p *twoNodePairs) testTwoAnswers() {
 	id := p.askHold("A-1", 500_00)
 	p.wantHoldStateEverywhere(id, "asked")
@@ -72,12 +73,12 @@ func (p *twoNodePairs) testTwoAnswers() {
 	p.wantHoldStateEverywhere(id, "held")
 }
 
-// One of the partner's nodes accepts connections and never answers. Only the first request is delayed
-// by that.
+// One of the acquirer's nodes accepts connections but never answers. Only the first request may be
+// delayed.
 func (p *twoNodePairs) testHangingNode() {
 	p.Switch.Dark(p.acquirers[0].Name, true)
 	p.wantHoldState(p.acquirers[1], p.askHold("A-4", 500_00), "asked")
-	time.Sleep(6 * time.Second) // by then the wallet knows about the hanging node
+	time.Sleep(6 * time.Second) // let the wallet detect the hanging node
 	id, start := p.askHold("A-5", 500_00), time.Now()
 	p.wantHoldState(p.acquirers[1], id, "asked")
 	if elapsed := time.Since(start); elapsed > time.Second {
@@ -86,7 +87,8 @@ func (p *twoNodePairs) testHangingNode() {
 	p.Switch.Dark(p.acquirers[0].Name, false)
 }
 
-// Connections break during messages. Some messages have arrived by then, but their receipts have not.
+// Connections break at random, so some messages arrive but their receipts are lost. No message may
+// be duplicated.
 func (p *twoNodePairs) testBrokenConnections() {
 	changeConnections := func(change func(*Faults)) {
 		for _, w := range p.wallets {
@@ -119,21 +121,21 @@ func (p *twoNodePairs) testBrokenConnections() {
 	}
 }
 
-// The clock of a node is further ahead than partners accept. The node gets the right time from other
-// nodes, so its request is accepted.
+// A node's clock is further ahead than the acquirer tolerates. The node corrects for this by
+// comparing clocks with other nodes, so its request is accepted.
 func (p *twoNodePairs) testFastClock() {
 	p.wallet = p.wallets[1]
 	p.wallet.clock.set(10 * time.Minute)
-	time.Sleep(10 * time.Second) // the clocks are compared
+	time.Sleep(10 * time.Second) // let the nodes compare clocks
 	p.wantHoldState(p.acquirer, p.askHold("A-7", 500_00), "asked")
 	p.wallet.clock.set(0)
 	time.Sleep(10 * time.Second)
 	p.wallet = p.wallets[0]
 }
 
-// The wallet's second node cannot reach the first node, and learns of the first request from the
-// partner. Then the first node dies before its next request has reached the partner, and leaves the
-// network. The second node sends that request.
+// The wallet's second node cannot reach the first, and learns of a request from the acquirer
+// instead. Then the first node dies and is removed before its next request reaches the acquirer.
+// The second node must deliver that request.
 func (p *twoNodePairs) testLostNode() {
 	reconnect := p.disconnect(p.wallets[0], p.wallets[1])
 	id := p.askHold("A-2", 500_00)
@@ -156,7 +158,7 @@ func (p *twoNodePairs) testLostNode() {
 	if err := p.runAt(p.acquirers[0], func(ctx context.Context, c *client.Client) error {
 		return c.PartnerMessages(ctx, id, func(m *apiv1.KeptMessage) error {
 			if m.Signed.Node != p.wallets[1].ID.String() || m.Receipt == nil {
-				p.Errorf("the request is signed by node %s, whose record is gone", m.Signed.Node)
+				p.Errorf("the request is signed by node %s, want the remaining node and a receipt", m.Signed.Node)
 			}
 			return nil
 		})
@@ -174,7 +176,7 @@ func (p *twoNodePairs) testSuspendedInstitution() {
 			return err
 		})
 		if err == nil || !strings.Contains(err.Error(), "no longer takes part in the network") {
-			return errors.Join(errors.New("a suspended institution asks for a hold"), err)
+			return errors.Join(errors.New("a suspended institution could request a hold"), err)
 		}
 		return nil
 	}); err != nil {
@@ -185,23 +187,23 @@ func (p *twoNodePairs) testSuspendedInstitution() {
 func TestHoldsOfInstitutionsWithTwoNodes(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		d, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
+		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
 		defer end()
-		p := &twoNodePairs{holdNetwork: d, wallets: d.machines[1:3], acquirers: d.machines[3:5]}
-		d.acquirer = p.acquirers[0]
+		p := &twoNodePairs{holdNetwork: network, wallets: network.machines[1:3], acquirers: network.machines[3:5]}
+		network.acquirer = p.acquirers[0]
 		p.testTwoAnswers()
 		p.testHangingNode()
 		p.testBrokenConnections()
 		p.testFastClock()
 		p.testLostNode()
 
-		d.wallet = p.wallets[1]
-		d.wallet.clock.set(5 * time.Minute) // ahead
-		id := d.askHold("A-3", 500_00)
-		d.wantHoldState(p.acquirers[0], id, "asked")
-		d.wantHoldState(p.acquirers[1], id, "asked")
-		d.allowAndHold(id)
-		d.wantHoldStateAtBoth(id, "held")
+		network.wallet = p.wallets[1]
+		network.wallet.clock.set(5 * time.Minute)
+		id := network.askHold("A-3", 500_00)
+		network.wantHoldState(p.acquirers[0], id, "asked")
+		network.wantHoldState(p.acquirers[1], id, "asked")
+		network.allowAndHold(id)
+		network.wantHoldStateAtBoth(id, "held")
 		p.testSuspendedInstitution()
 	})
 }

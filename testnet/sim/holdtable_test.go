@@ -11,28 +11,28 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// A person sends a table of hold requests through a disconnected node, and then again through the
-// other node, where all requests are held. After the first node is connected again, each order still
-// has its hold.
+// A user sends a batch of hold requests through a disconnected node, and then again through the
+// institution's other node, where they succeed. When the first node reconnects, its duplicates must
+// not cancel the holds.
 func TestTableOfHoldsCanBeSentAgainAtOtherNode(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		d, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
+		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer end()
-		d.acquirer = d.machines[3]
-		wallets := d.machines[1:3]
-		const orders = 700 // nodes read each other's requests in groups of a hundred
-		if err := d.runAt(d.acquirer, func(ctx context.Context, c *client.Client) error {
+		network.acquirer = network.machines[3]
+		wallets := network.machines[1:3]
+		const orders = 700 // spans several replication batches of 100
+		if err := network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 			_, err := c.SetAcceptance(ctx, &apiv1.SetAcceptanceRequest{Partner: "member-1", Currency: "CNY", Amount: 100_00, Hours: 72})
 			return err
 		}); err != nil {
 			t.Fatal(err)
 		}
 		sendTable := func(m *machine) {
-			if err := d.runAt(m, func(ctx context.Context, c *client.Client) error {
+			if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 				for i := range orders {
 					number := fmt.Sprint("T-", i)
-					d.orders[number] = order{"member-1", 100_00, false}
+					network.orders[number] = order{"member-1", 100_00, false}
 					if _, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: number, Amount: 100_00, Currency: "CNY", Code: 12}); err != nil {
 						return err
 					}
@@ -43,20 +43,20 @@ func TestTableOfHoldsCanBeSentAgainAtOtherNode(t *testing.T) {
 			}
 		}
 		var reconnects []func()
-		for _, other := range []*machine{d.machines[0], wallets[0], d.acquirer} {
-			reconnects = append(reconnects, d.disconnect(wallets[1], other))
+		for _, other := range []*machine{network.machines[0], wallets[0], network.acquirer} {
+			reconnects = append(reconnects, network.disconnect(wallets[1], other))
 		}
 		sendTable(wallets[1])
 		sendTable(wallets[0])
 		time.Sleep(10 * time.Second)
-		d.answerTasks()
+		network.answerTasks()
 		time.Sleep(10 * time.Second)
 		for _, reconnect := range reconnects {
 			reconnect()
 		}
 		time.Sleep(time.Minute)
 		activeRequests, requestCounts := map[string]int{}, map[string]int{}
-		if err := d.runAt(wallets[0], func(ctx context.Context, c *client.Client) error {
+		if err := network.runAt(wallets[0], func(ctx context.Context, c *client.Client) error {
 			return c.Holds(ctx, &apiv1.ListHoldsRequest{}, func(h *apiv1.Hold) error {
 				requestCounts[fmt.Sprint(h.State, ", withdrawn ", h.Withdrawn)]++
 				if !h.Withdrawn {

@@ -12,27 +12,27 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// passRequest sends a sealed request for the hub through a node.
-func (d *holdNetwork) passRequest(node *machine, sealed string) {
-	d.Helper()
-	if err := d.runAt(node, func(ctx context.Context, c *client.Client) error {
+// passRequest sends an opaque request to the hub through a node.
+func (network *holdNetwork) passRequest(node *machine, payload string) {
+	network.Helper()
+	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		conn, err := c.Conn(c.Endpoint())
 		if err != nil {
 			return err
 		}
-		_, err = apiv1.NewComplaintsClient(conn).PassToHub(ctx, &apiv1.PassToHubRequest{Sealed: []byte(sealed)})
+		_, err = apiv1.NewComplaintsClient(conn).PassToHub(ctx, &apiv1.PassToHubRequest{Sealed: []byte(payload)})
 		return err
 	}); err != nil {
-		d.Error(err)
+		network.Error(err)
 	}
 }
 
-// wantRequests removes the requests with the given ids from a node of the hub. It waits until the
-// node has exactly the expected other requests, and returns their ids.
-func (d *holdNetwork) wantRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
-	d.Helper()
-	if err := d.await(time.Minute, func() error {
-		return d.runAt(node, func(ctx context.Context, c *client.Client) error {
+// wantRequests removes removedIDs at a hub node, and waits until the remaining requests equal want.
+// It returns their ids.
+func (network *holdNetwork) wantRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
+	network.Helper()
+	if err := network.await(time.Minute, func() error {
+		return network.runAt(node, func(ctx context.Context, c *client.Client) error {
 			conn, err := c.Conn(c.Endpoint())
 			if err != nil {
 				return err
@@ -49,56 +49,55 @@ func (d *holdNetwork) wantRequests(node *machine, want string, removedIDs ...str
 			return err
 		})
 	}); err != nil {
-		d.Error(err)
+		network.Error(err)
 	}
 	return gotIDs
 }
 
-// The hub and a member have two nodes each, and one of each two may be down. A request that reaches
-// one node of the hub is also found at the other. A request that the hub has removed at one node does
-// not come back at any.
+// The hub has two nodes, which are down in turn. A request that reaches one node must also appear
+// at the other. A request that is removed at one node must not reappear at either.
 func TestHubNodesShareReceivedRequests(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		d, end := newHoldNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
+		network, end := newHoldNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
 		defer end()
-		first, second, members := d.machines[0], d.machines[1], d.machines[2:4]
+		first, second, members := network.machines[0], network.machines[1], network.machines[2:4]
 		stopNode := func(m *machine) {
 			t.Helper()
 			if err := m.halt(); err != nil {
 				t.Fatal(err)
 			}
-			d.awaitReady()
+			network.awaitReady()
 		}
 		startNode := func(m *machine) {
 			t.Helper()
-			d.startNode(m)
-			d.awaitReady()
+			network.startNode(m)
+			network.awaitReady()
 		}
 
 		stopNode(second)
-		d.passRequest(members[0], "one")
+		network.passRequest(members[0], "one")
 		startNode(second)
-		d.wantRequests(second, "one")
+		network.wantRequests(second, "one")
 		stopNode(first)
-		d.passRequest(members[1], "two")
-		gotIDs := d.wantRequests(second, "one two")
-		d.wantRequests(second, "two", gotIDs[0])
+		network.passRequest(members[1], "two")
+		gotIDs := network.wantRequests(second, "one two")
+		network.wantRequests(second, "two", gotIDs[0])
 		startNode(first)
-		d.wantRequests(first, "two")
+		network.wantRequests(first, "two")
 		stopNode(second)
-		d.wantRequests(first, "", gotIDs[1])
+		network.wantRequests(first, "", gotIDs[1])
 		startNode(second)
-		d.wantRequests(second, "")
+		network.wantRequests(second, "")
 
-		// A node of another institution that accepts connections and never answers causes no delay.
-		d.Switch.Dark(d.machines[4].Name, true)
+		// A hanging node of an uninvolved institution must cause no delay.
+		network.Switch.Dark(network.machines[4].Name, true)
 		start := time.Now()
-		if d.passRequest(members[0], "three"); time.Since(start) > time.Second {
+		if network.passRequest(members[0], "three"); time.Since(start) > time.Second {
 			t.Errorf("the request took %s", time.Since(start))
 		}
-		d.Switch.Dark(d.machines[4].Name, false)
-		d.wantRequests(first, "three")
-		d.wantRequests(second, "three")
+		network.Switch.Dark(network.machines[4].Name, false)
+		network.wantRequests(first, "three")
+		network.wantRequests(second, "three")
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wantNewerState returns an error unless a node keeps a state and reports that the network lacks a
-// part of it.
+// wantNewerState returns an error unless the node still has the state want and reports that it is
+// ahead of the network.
 func wantNewerState(m *machine, want risk.Head) error {
 	n := m.running()
 	if head := n.Head(); head != want {
@@ -45,8 +45,8 @@ func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
 	}
 }
 
-// All voters are set back to the same older state, together with the anchors that record how much
-// data they had. The fourth node still has listings that the network now lacks.
+// All voters are rolled back to the same older state, including the anchor files that would reveal
+// a rollback. The fourth node must keep the listings that the network has lost.
 func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -72,8 +72,8 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 		}
 
 		w.replaceData(voters, newerDir, olderDir)
-		wantKept("after the others were set back")
-		for i := range 120 { // more commands than the log keeps, so the fourth node gets snapshots
+		wantKept("after the voters were rolled back")
+		for i := range 120 { // enough to truncate the log and force snapshots
 			w.reportMerchants("member-1", []string{fmt.Sprint("later ", i)})
 			if i == 40 {
 				if err := fourth.halt(); err != nil {
@@ -84,10 +84,10 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 			}
 		}
 		w.pass(w.now() + 2*time.Minute)
-		wantKept("after the others have come further")
+		wantKept("after the voters have advanced")
 
 		w.replaceData(voters, laterDir, newerDir)
-		w.awaitReady() // everything is back, so the fourth node takes part
+		w.awaitReady() // the voters have the lost data again
 		w.reportMerchants("member-1", []string{"in the end"})
 		if err := fourth.running().AwaitSize(t.Context(), w.size); err != nil {
 			t.Fatal(err)

@@ -17,12 +17,12 @@ import (
 )
 
 // payMerchants checks one payment to each of the merchants, at a node of the paying institution.
-func (d *holdNetwork) payMerchants(node *machine, shops []string) {
-	d.Helper()
-	if err := d.runAt(node, func(ctx context.Context, c *client.Client) error {
+func (network *holdNetwork) payMerchants(node *machine, shops []string) {
+	network.Helper()
+	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		for _, shop := range shops {
-			q := client.Question{MinSize: d.size}
-			if err := q.Set("payee.merchant", numbersOf([]string{shop})); err != nil {
+			q := client.Question{MinSize: network.size}
+			if err := q.Set("payee.merchant", merchantNumbers([]string{shop})); err != nil {
 				return err
 			}
 			if _, err := c.Check(ctx, &q); err != nil {
@@ -31,16 +31,16 @@ func (d *holdNetwork) payMerchants(node *machine, shops []string) {
 		}
 		return nil
 	}); err != nil {
-		d.Fatal(err)
+		network.Fatal(err)
 	}
 }
 
 // awaitEntry waits until the inbox of a node has an entry of the given type.
-func (d *holdNetwork) awaitEntry(node *machine, entryType string) {
-	d.Helper()
-	if err := d.await(5*time.Minute, func() error {
+func (network *holdNetwork) awaitEntry(node *machine, entryType string) {
+	network.Helper()
+	if err := network.await(5*time.Minute, func() error {
 		found := false
-		err := d.runAt(node, func(ctx context.Context, c *client.Client) error {
+		err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 			return c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 				found = found || e.What == entryType
 				return nil
@@ -51,24 +51,24 @@ func (d *holdNetwork) awaitEntry(node *machine, entryType string) {
 		}
 		return err
 	}); err != nil {
-		d.Fatal(err)
+		network.Fatal(err)
 	}
 }
 
-// readEverything returns the inbox, the alerts and the state of the nodes, as an institution can read them at its node.
-// Times are left out, because they differ a little in each run. Names replace the reporting ids, which also differ.
-func (d *holdNetwork) readEverything(node *machine) string {
-	d.Helper()
+// readEverything returns the inbox, alerts and node status that an institution can read at its
+// node. To make runs comparable, it omits times and replaces the random reporter ids with names.
+func (network *holdNetwork) readEverything(node *machine) string {
+	network.Helper()
 	var lines []string
 	add := func(message proto.Message) error {
 		text := strings.Join(strings.Fields(protojson.Format(message)), "")
-		for _, m := range d.machines {
-			text = strings.ReplaceAll(text, d.reporter(m.Institution).String(), m.Institution)
+		for _, m := range network.machines {
+			text = strings.ReplaceAll(text, network.reporter(m.Institution).String(), m.Institution)
 		}
 		lines = append(lines, text)
 		return nil
 	}
-	if err := d.runAt(node, func(ctx context.Context, c *client.Client) error {
+	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		if err := c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 			e.AtMs, e.SinceMs = 0, 0
 			return add(e)
@@ -85,44 +85,45 @@ func (d *holdNetwork) readEverything(node *machine) string {
 		}
 		return err
 	}); err != nil {
-		d.Fatal(err)
+		network.Fatal(err)
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")
 }
 
-// simulateMistake simulates a mistake: member-1 lists 300 merchants, and member-2 pays some of them all the time. When
-// both and the hub have noticed the mistake, simulateMistake returns the result of readEverything for each institution.
-func simulateMistake(t *testing.T, dir string, paid int) map[string]string {
-	d, end := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
+// simulateMistake has member-1 wrongly list 300 merchants, of which member-2 regularly pays
+// paidMerchants. Once the mistake has been detected, it returns the result of readEverything for
+// each institution.
+func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]string {
+	network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
 	defer end()
 	var shops []string
 	for i := range 300 {
 		shops = append(shops, fmt.Sprint("shop ", i))
 	}
-	hub, payer := d.machines[0], d.machines[2]
+	hub, payer := network.machines[0], network.machines[2]
 	payShops := func() {
-		for range 3 { // fewer than a hundred payments are not compared
-			d.payMerchants(payer, shops[:paid])
+		for range 3 { // detection needs at least 100 payments
+			network.payMerchants(payer, shops[:paidMerchants])
 		}
 		time.Sleep(20 * time.Second)
 	}
 	payShops()
-	d.reportMerchants("member-1", shops)
+	network.reportMerchants("member-1", shops)
 	payShops()
-	d.awaitEntry(payer, "payments_stopped")
-	d.awaitEntry(hub, "listings_doubted")
-	d.awaitEntry(d.machines[1], "listings_doubted")
+	network.awaitEntry(payer, "payments_stopped")
+	network.awaitEntry(hub, "listings_doubted")
+	network.awaitEntry(network.machines[1], "listings_doubted")
 	time.Sleep(time.Minute)
 	texts := map[string]string{}
-	for _, m := range d.machines {
-		texts[m.Institution] = d.readEverything(m)
+	for _, m := range network.machines {
+		texts[m.Institution] = network.readEverything(m)
 	}
 	return texts
 }
 
-// A member's payments to 40 merchants are stopped in one run, and to 300 in the other. The hub and the other members
-// read the same text in both.
+// A member's payments to 40 merchants are stopped in one run, and to 300 in the other. The hub and
+// the other members must not be able to tell the two runs apart.
 func TestMemberCannotReadPaymentsOfOtherMember(t *testing.T) {
 	var few, many map[string]string
 	dirs := []string{t.TempDir(), t.TempDir()}
@@ -132,7 +133,7 @@ func TestMemberCannotReadPaymentsOfOtherMember(t *testing.T) {
 		if isEqual := text == many[institution]; institution == "member-2" && isEqual {
 			t.Errorf("member-2 does not see how many of its own payments are stopped:\n%s", text)
 		} else if institution != "member-2" && !isEqual {
-			t.Errorf("%s reads\n%s\nif 40 merchants are paid, and if 300 are,\n%s", institution, text, many[institution])
+			t.Errorf("%s can tell the runs apart; with 40 merchants:\n%s\nwith 300:\n%s", institution, text, many[institution])
 		}
 	}
 }

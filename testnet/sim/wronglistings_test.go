@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// shops returns the names of merchants, with numbers of at least from and less than to.
+// shops returns the merchant names for the numbers in [from, to).
 func shops(from, to int) (names []string) {
 	for i := from; i < to; i++ {
 		names = append(names, fmt.Sprint("shop-", i))
@@ -21,15 +21,15 @@ func shops(from, to int) (names []string) {
 	return names
 }
 
-// countAllowed checks a payment to each merchant, at the nodes of one institution in turn, and returns the number of
-// allowed payments.
-func (d *holdNetwork) countAllowed(nodes []*machine, names []string) (allowed int) {
-	d.Helper()
+// countAllowed checks one payment to each merchant, spread across the nodes, and returns how many
+// were allowed.
+func (network *holdNetwork) countAllowed(nodes []*machine, names []string) (allowed int) {
+	network.Helper()
 	for i, m := range nodes {
-		if err := d.runAt(m, func(ctx context.Context, c *client.Client) error {
+		if err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 			for j := i; j < len(names); j += len(nodes) {
 				q := client.Question{}
-				for field, text := range map[string]string{"payee.merchant": numbersOf(names[j : j+1]), "amount": "100", "currency": "CNY"} {
+				for field, text := range map[string]string{"payee.merchant": merchantNumbers(names[j : j+1]), "amount": "100", "currency": "CNY"} {
 					if err := q.Set(field, text); err != nil {
 						return err
 					}
@@ -44,19 +44,18 @@ func (d *holdNetwork) countAllowed(nodes []*machine, names []string) (allowed in
 			}
 			return nil
 		}); err != nil {
-			d.Fatal(err)
+			network.Fatal(err)
 		}
 	}
 	return allowed
 }
 
-// wantDoubtEntries waits until a node's inbox has exactly the wanted entries about stopped payments and doubted
-// listings.
-func (d *holdNetwork) wantDoubtEntries(m *machine, want string) {
-	d.Helper()
-	if err := d.await(3*time.Minute, func() error {
+// wantDoubtEntries waits until a node's inbox entries about suspected wrong listings equal want.
+func (network *holdNetwork) wantDoubtEntries(m *machine, want string) {
+	network.Helper()
+	if err := network.await(3*time.Minute, func() error {
 		var got []string
-		err := d.runAt(m, func(ctx context.Context, c *client.Client) error {
+		err := network.runAt(m, func(ctx context.Context, c *client.Client) error {
 			return c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 				if e.What == "payments_stopped" || e.What == "listings_doubted" {
 					got = append(got, strings.TrimSpace(fmt.Sprint(e.What, " ", e.Reason, " ", e.Count, " named:", e.Reporter != "")))
@@ -69,33 +68,34 @@ func (d *holdNetwork) wantDoubtEntries(m *machine, want string) {
 		}
 		return err
 	}); err != nil {
-		d.Error(err)
+		network.Error(err)
 	}
 }
 
-// A member lists thirty honest merchants. Another member pays them at two nodes, and neither node alone sees twenty.
-// The payer, the hub and the reporter then have one entry at each of their nodes. A fourth institution has none.
+// A member lists thirty honest merchants. Another member pays them through two nodes, so neither
+// node alone reaches the alert threshold of twenty. The payer, the hub and the reporter must each
+// get an inbox entry on every node. An uninvolved institution gets none.
 func TestWrongListingsAreReportedToThreeInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		d, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
+		network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
 		defer end()
-		hub, payers, reporter, uninvolved := d.machines[0], d.machines[1:3], d.machines[3], d.machines[4]
-		if n := d.countAllowed(payers, shops(0, 240)); n != 240 {
+		hub, payers, reporter, uninvolved := network.machines[0], network.machines[1:3], network.machines[3], network.machines[4]
+		if n := network.countAllowed(payers, shops(0, 240)); n != 240 {
 			t.Fatalf("%d payments are allowed", n)
 		}
 		time.Sleep(2 * time.Minute)
-		d.reportMerchants("member-2", shops(0, 30))
+		network.reportMerchants("member-2", shops(0, 30))
 		time.Sleep(time.Second)
-		if n := d.countAllowed(payers, shops(0, 32)); n != 2 {
+		if n := network.countAllowed(payers, shops(0, 32)); n != 2 {
 			t.Fatalf("%d payments are allowed", n)
 		}
-		d.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
-		d.wantDoubtEntries(payers[1], "payments_stopped listings 30 named:true")
-		d.wantDoubtEntries(hub, "listings_doubted  30 named:true")
-		d.wantDoubtEntries(reporter, "listings_doubted  30 named:false")
+		network.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
+		network.wantDoubtEntries(payers[1], "payments_stopped listings 30 named:true")
+		network.wantDoubtEntries(hub, "listings_doubted  30 named:true")
+		network.wantDoubtEntries(reporter, "listings_doubted  30 named:false")
 		time.Sleep(5 * time.Minute)
-		d.wantDoubtEntries(uninvolved, "")
-		d.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
+		network.wantDoubtEntries(uninvolved, "")
+		network.wantDoubtEntries(payers[0], "payments_stopped listings 30 named:true")
 	})
 }
