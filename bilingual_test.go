@@ -14,20 +14,20 @@ import (
 // formatVerb matches a verb of a format, such as %d or %[2]s.
 var formatVerb = regexp.MustCompile(`%(?:\[(\d+)\])?[-+# 0-9.]*(?:\[(\d+)\])?([a-zA-Z%])`)
 
-// verbsOf returns the letter of the verb for each argument of a format, such as "d" for %d.
-func verbsOf(format string) map[int]string {
-	all, next := map[int]string{}, 1
-	for _, found := range formatVerb.FindAllStringSubmatch(format, -1) {
-		if found[3] == "%" {
+// verbsByArgument maps each 1-based argument index of a format to its verb, such as "d" for %d.
+func verbsByArgument(format string) map[int]string {
+	verbs, next := map[int]string{}, 1
+	for _, match := range formatVerb.FindAllStringSubmatch(format, -1) {
+		if match[3] == "%" {
 			continue
 		}
-		if number := found[1] + found[2]; number != "" {
+		if number := match[1] + match[2]; number != "" {
 			next, _ = strconv.Atoi(number)
 		}
-		all[next] = found[3]
+		verbs[next] = match[3]
 		next++
 	}
-	return all
+	return verbs
 }
 
 // constantText returns the value of a string constant. It returns false for any other expression.
@@ -37,15 +37,15 @@ func constantText(expr ast.Expr) (string, bool) {
 		text, err := strconv.Unquote(expr.Value)
 		return text, err == nil
 	case *ast.BinaryExpr:
-		left, first := constantText(expr.X)
-		right, second := constantText(expr.Y)
-		return left + right, first && second && expr.Op == token.ADD
+		left, isLeftConstant := constantText(expr.X)
+		right, isRightConstant := constantText(expr.Y)
+		return left + right, isLeftConstant && isRightConstant && expr.Op == token.ADD
 	}
 	return "", false
 }
 
-// isBilingualConstructor reports whether a function has the parameters of bilingual.Errorf: it ends with (chinese,
-// english string, args ...any).
+// isBilingualConstructor reports whether a function's parameters end like those of
+// bilingual.Errorf: (chinese, english string, args ...any).
 func isBilingualConstructor(fn *ast.FuncDecl) bool {
 	var names []string
 	for _, param := range fn.Type.Params.List {
@@ -56,9 +56,9 @@ func isBilingualConstructor(fn *ast.FuncDecl) bool {
 	return strings.HasSuffix(strings.Join(names, " "), "chinese english args")
 }
 
-// The tool vet checks the English sentence of an error, and this test checks the Chinese one.
+// go vet checks the English format of a bilingual error. This test checks the Chinese format.
 func TestChineseErrorsFitTheirArguments(t *testing.T) {
-	constructors := map[string]int{} // by function: the index of the Chinese argument
+	constructors := map[string]int{} // function name -> index of the Chinese argument
 	for _, s := range sources(t) {
 		for _, decl := range s.file.Decls {
 			if fn, ok := decl.(*ast.FuncDecl); ok && isBilingualConstructor(fn) {
@@ -82,13 +82,13 @@ func TestChineseErrorsFitTheirArguments(t *testing.T) {
 					name = pkg.Name + "." + fn.Sel.Name
 				}
 			}
-			index, known := constructors[name]
-			if !known || call.Ellipsis.IsValid() {
+			index, isConstructor := constructors[name]
+			if !isConstructor || call.Ellipsis.IsValid() {
 				return true
 			}
 			calls++
-			if fault := findChineseFault(call.Args[index], call.Args[index+1], len(call.Args)-index-2); fault != "" {
-				t.Errorf("%s: the Chinese sentence %s", s.fset.Position(call.Pos()), fault)
+			if problem := validateChineseFormat(call.Args[index], call.Args[index+1], len(call.Args)-index-2); problem != "" {
+				t.Errorf("%s: the Chinese sentence %s", s.fset.Position(call.Pos()), problem)
 			}
 			return true
 		})
@@ -100,17 +100,17 @@ func TestChineseErrorsFitTheirArguments(t *testing.T) {
 
 func isHan(r rune) bool { return unicode.Is(unicode.Han, r) }
 
-func findChineseFault(chineseArg, englishArg ast.Expr, argCount int) string {
+func validateChineseFormat(chineseArg, englishArg ast.Expr, argCount int) string {
 	chinese, constantChinese := constantText(chineseArg)
 	english, constantEnglish := constantText(englishArg)
 	switch {
 	case !constantChinese || !constantEnglish:
-		return "and the English one must be written where the error is made"
+		return "and the English one must be string literals"
 	case !strings.ContainsFunc(chinese, isHan) && strings.ContainsFunc(formatVerb.ReplaceAllString(chinese, ""), unicode.IsLetter):
 		return "has no Chinese character"
 	}
-	englishVerbs := verbsOf(english)
-	for index, chineseVerb := range verbsOf(chinese) {
+	englishVerbs := verbsByArgument(english)
+	for index, chineseVerb := range verbsByArgument(chinese) {
 		isSameVerb := chineseVerb == englishVerbs[index] || chineseVerb == "v" || strings.Contains("sqvw", chineseVerb) && strings.Contains("sqvw", englishVerbs[index])
 		if index > argCount || englishVerbs[index] != "" && !isSameVerb || chineseVerb == "w" {
 			return "writes argument " + strconv.Itoa(index) + " as %" + chineseVerb + ", and the English one as %" + englishVerbs[index]
@@ -119,8 +119,8 @@ func findChineseFault(chineseArg, englishArg ast.Expr, argCount int) string {
 	return ""
 }
 
-// bilingualPackages lists the packages whose errors are shown to people, so each error needs a Chinese sentence. Only
-// an error that wraps another error with %w may be in English alone.
+// bilingualPackages lists the packages whose errors are shown to users and therefore need a Chinese
+// text. Errors that wrap another error with %w are exempt.
 var bilingualPackages = []string{"partner", "client/listfile"}
 
 func TestErrorsForPeopleAreBilingual(t *testing.T) {
@@ -141,7 +141,7 @@ func TestErrorsForPeopleAreBilingual(t *testing.T) {
 			if pkg == nil || pkg.Name+"."+fn.Sel.Name != "errors.New" && pkg.Name+"."+fn.Sel.Name != "fmt.Errorf" {
 				return true
 			}
-			if text, chineseVerb := constantText(call.Args[0]); chineseVerb && !strings.Contains(text, "%w") {
+			if text, isConstant := constantText(call.Args[0]); isConstant && !strings.Contains(text, "%w") {
 				t.Errorf("%s: %q has no Chinese sentence; use bilingual.Errorf", s.fset.Position(call.Pos()), text)
 			}
 			return true

@@ -22,8 +22,8 @@ var (
 	notInAnchor    = regexp.MustCompile(`[^\p{L}\p{N}\s_-]`)
 )
 
-// declaredNames returns all names in the source, such as New, and the same names after their package or type, such as
-// client.New. It returns fields only with their type, such as Config.Nodes.
+// declaredNames returns all names declared in the source, both bare (New) and qualified by package
+// or type (client.New). Fields appear only qualified (Config.Nodes).
 func declaredNames(t *testing.T) map[string]bool {
 	names := map[string]bool{}
 	for _, s := range sources(t) {
@@ -67,9 +67,8 @@ func declaredNames(t *testing.T) map[string]bool {
 	return names
 }
 
-// The pages for engineers name files and functions. After a file or function was moved or renamed, the pages must name
-// the new one. DESIGN.md also quotes words that are not names in the source. So in DESIGN.md, the test checks only
-// functions, tests and names after a package.
+// The files and functions that the engineering docs mention must exist. DESIGN.md also quotes other
+// words, so only its paths, calls, tests and qualified names are checked.
 func TestFilesAndNamesInDocsExist(t *testing.T) {
 	names := declaredNames(t)
 	for _, page := range []string{"DESIGN.md", "docs/changing.md"} {
@@ -82,7 +81,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 			word := match[1]
 			if pathPattern.MatchString(word) {
 				if _, err := os.Stat(word); err != nil {
-					t.Errorf("%s names %s, which is not there", page, word)
+					t.Errorf("%s names %s, which does not exist", page, word)
 				}
 				checked++
 				continue
@@ -123,7 +122,7 @@ func TestTestsInSecurityPageExist(t *testing.T) {
 	}
 }
 
-// The changelog tells users what changed for them, a short line each.
+// The changelog is for users, with one short line per change.
 func TestChangelogLinesAreShort(t *testing.T) {
 	text, err := os.ReadFile("CHANGELOG.md")
 	if err != nil {
@@ -136,8 +135,8 @@ func TestChangelogLinesAreShort(t *testing.T) {
 	}
 }
 
-// anchorsOf returns the anchors of the headings of a page, as links use them.
-func anchorsOf(text string) (list []string) {
+// headingAnchors returns the link anchors of a page's headings.
+func headingAnchors(text string) (list []string) {
 	for _, match := range headingPattern.FindAllStringSubmatch(text, -1) {
 		name := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
 		list = append(list, strings.ReplaceAll(name, " ", "-"))
@@ -171,8 +170,8 @@ func TestLinksInDocsAreValid(t *testing.T) {
 				err = nil
 			}
 			if err != nil {
-				t.Errorf("%s links to %s, which is not there", path, match[1])
-			} else if anchor != "" && !slices.Contains(anchorsOf(string(targetText)), anchor) {
+				t.Errorf("%s links to %s, which does not exist", path, match[1])
+			} else if anchor != "" && !slices.Contains(headingAnchors(string(targetText)), anchor) {
 				t.Errorf("%s links to %s, which has no such heading", path, match[1])
 			}
 		}

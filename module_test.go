@@ -8,9 +8,8 @@ import (
 	"golang.org/x/mod/zip"
 )
 
-// `go install …/cmd/risknet@REVISION` fetches this module from its repository, and so do programs
-// that import the client. Go refuses a module with certain file names, and does not install
-// programs of a module that replaces other modules.
+// `go install …/cmd/risknet@REVISION` must work. Go refuses modules that contain certain file
+// names, and does not install programs from a module with replace or exclude directives.
 func TestModuleCanBeInstalledFromRepository(t *testing.T) {
 	text, err := os.ReadFile("go.mod")
 	if err != nil {

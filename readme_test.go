@@ -14,8 +14,8 @@ var (
 	numberPattern = regexp.MustCompile(`(\d[\d,]*(?:\.\d+)?)( 万)?`)
 )
 
-// parseFigure returns a figure and the number of its significant digits. Zeros at the end of a whole number may come
-// from rounding, so they are not counted.
+// parseFigure returns a number and its count of significant digits. Trailing zeros of an integer do
+// not count, because they may come from rounding.
 func parseFigure(match []string) (value float64, digits int) {
 	plain := strings.ReplaceAll(match[1], ",", "")
 	value, _ = strconv.ParseFloat(plain, 64)
@@ -28,7 +28,7 @@ func parseFigure(match []string) (value float64, digits int) {
 	return value, len(strings.TrimLeft(strings.ReplaceAll(plain, ".", ""), "0"))
 }
 
-// Each measured number in the README must also be on the page of results that its line links to.
+// Each measurement in the README must also appear on the results page that its line links to.
 func TestReadmeFiguresMatchResults(t *testing.T) {
 	for _, path := range []string{"README.md", "README.zh-CN.md"} {
 		text, err := os.ReadFile(path)
@@ -44,7 +44,7 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 			for _, match := range numberPattern.FindAllStringSubmatch(line[2], -1) {
 				value, digits := parseFigure(match)
 				if compared++; !hasFigure(string(page), value, digits) {
-					t.Errorf("%s says %s, which %s does not", path, match[0], line[1])
+					t.Errorf("%s has the figure %s, which is missing from %s", path, match[0], line[1])
 				}
 			}
 		}
@@ -54,18 +54,18 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 	}
 }
 
-// hasFigure reports whether a page has a number that equals the value when both are rounded to the given digits.
+// hasFigure reports whether a page contains value, rounded to the given significant digits.
 func hasFigure(page string, value float64, digits int) bool {
 	for _, match := range numberPattern.FindAllStringSubmatch(page, -1) {
-		if found, _ := parseFigure(match); strconv.FormatFloat(found, 'e', digits-1, 64) == strconv.FormatFloat(value, 'e', digits-1, 64) {
+		if number, _ := parseFigure(match); strconv.FormatFloat(number, 'e', digits-1, 64) == strconv.FormatFloat(value, 'e', digits-1, 64) {
 			return true
 		}
 	}
 	return false
 }
 
-// docs/README.md is the only list of the pages. The Chinese list links to the Chinese version of a page, if there is
-// one.
+// docs/README.md must list every page. The Chinese index must link to a page's Chinese version if
+// one exists.
 func TestEachPageIsListed(t *testing.T) {
 	lists := map[string]string{"docs/README.md": "", "docs/README.zh-CN.md": ""}
 	for path := range lists {

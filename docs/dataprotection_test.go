@@ -17,14 +17,15 @@ import (
 )
 
 const (
-	aDay  = 24 * time.Hour
-	aYear = 366 * aDay
+	oneDay  = 24 * time.Hour
+	oneYear = 366 * oneDay
 )
 
 func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// timesIn returns the times of a text as "180 days" or "5 years". Times in words are those of laws.
-func timesIn(text string) (times []string) {
+// findPeriods returns the periods in a text, such as "180 days" or "5 years". It ignores periods
+// that are spelled out in words, because those are quoted from laws.
+func findPeriods(text string) (times []string) {
 	for _, m := range regexp.MustCompile(`(?:^|\D)(\d{1,3}) (day|year|天|年)`).FindAllStringSubmatch(text, -1) {
 		unit := map[string]string{"day": "days", "天": "days", "year": "years", "年": "years"}[m[2]]
 		times = append(times, m[1]+" "+unit)
@@ -32,10 +33,10 @@ func timesIn(text string) (times []string) {
 	return times
 }
 
-func inWords(times []time.Duration) (words []string) {
+func formatPeriods(times []time.Duration) (words []string) {
 	for _, t := range times {
-		if t >= aYear && t%aYear == 0 {
-			words = append(words, fmt.Sprintf("%d years", t/aYear))
+		if t >= oneYear && t%oneYear == 0 {
+			words = append(words, fmt.Sprintf("%d years", t/oneYear))
 		} else {
 			words = append(words, fmt.Sprintf("%g days", t.Hours()/24))
 		}
@@ -43,28 +44,29 @@ func inWords(times []time.Duration) (words []string) {
 	return words
 }
 
-// Lawyers rely on these times.
+// The retention periods and deadlines in the documentation must match the code, because lawyers
+// rely on them.
 func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
-	protection := []time.Duration{
+	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // listing
-		risk.TokenDays * aDay, retention, // listing that was an error
-		risk.WordsDays * aDay,                          // words of a complaint
+		risk.TokenDays * oneDay, retention, // listing lifted as an error
+		risk.WordsDays * oneDay,                        // text of a complaint
 		partner.Keep,                                   // hold or warning
-		defaults.Decisions.Keep, defaults.Journal.Keep, // checks
-		millis(check.IdleMillis),   // counts of payers and payees
-		retention,                  // own exceptions
+		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
+		millis(check.IdleMillis),   // payment counters
+		retention,                  // an institution's exceptions
 		inbox.Keep, inbox.KeepDone, // inbox
-		risk.AnswerDays * aDay, risk.DecisionDays * aDay, // deadlines of a complaint
+		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
-	forgotten := []time.Duration{risk.TokenDays * aDay, retention, risk.WordsDays * aDay, retention}
+	complaintPeriods := []time.Duration{risk.TokenDays * oneDay, retention, risk.WordsDays * oneDay, retention}
 	for _, page := range []struct {
 		file, from, to string
 		times          []time.Duration
 	}{
-		{"data-protection.md", "", "", protection},
-		{"data-protection.zh-CN.md", "", "", protection},
-		{"complaints.md", "\n## What is forgotten", "\n**Earlier answers.**", forgotten},
+		{"data-protection.md", "", "", dataProtectionPeriods},
+		{"data-protection.zh-CN.md", "", "", dataProtectionPeriods},
+		{"complaints.md", "\n## What is forgotten", "\n**Earlier answers.**", complaintPeriods},
 	} {
 		text, err := os.ReadFile(page.file)
 		if err != nil {
@@ -77,8 +79,8 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 		if !found {
 			t.Errorf("%s has no part from %q to %q", page.file, page.from, page.to)
 		}
-		if got, want := timesIn(part), inWords(page.times); !slices.Equal(got, want) {
-			t.Errorf("%s has other times than the code:\ngot  %q\nwant %q", page.file, got, want)
+		if got, want := findPeriods(part), formatPeriods(page.times); !slices.Equal(got, want) {
+			t.Errorf("the periods in %s differ from the code:\ngot  %q\nwant %q", page.file, got, want)
 		}
 	}
 }

@@ -1,6 +1,5 @@
-// Package docs keeps the pages of this directory that are made from the code in step
-// with it. A test of the package that a page is about builds the text and gives it to
-// [Check].
+// Package docs keeps the generated pages in this directory up to date. A test in the documented
+// package builds the text of a page and passes it to [Check].
 package docs
 
 import (
@@ -13,8 +12,8 @@ import (
 
 var write = flag.Bool("pages", false, "write the pages that are made from the code, instead of comparing them")
 
-// Check compares a file with the text that the code gives now. With the flag -pages it
-// writes the file. The path is relative to the package under test.
+// Check fails the test if the file differs from text. With the flag -pages, it writes the file
+// instead. The path is relative to the package under test.
 func Check(t *testing.T, path, text string) {
 	t.Helper()
 	if *write {
@@ -23,7 +22,7 @@ func Check(t *testing.T, path, text string) {
 		}
 		return
 	}
-	if found, err := os.ReadFile(path); err != nil || string(found) != text {
-		t.Errorf("%s is not what the code says now (%v); run go generate ./docs and commit what it writes", path, err)
+	if current, err := os.ReadFile(path); err != nil || string(current) != text {
+		t.Errorf("%s is out of date (%v); run go generate ./docs and commit the result", path, err)
 	}
 }
