@@ -27,8 +27,8 @@ func newCondition(checked *cel.Ast, t *table) *condition {
 // partText returns the source text of a subexpression, or "" if it cannot be printed. Equal
 // subexpressions have the same text in every rule.
 func (c *condition) partText(e ast.Expr) string {
-	text, known := c.texts[e.ID()]
-	if !known {
+	text, isCached := c.texts[e.ID()]
+	if !isCached {
 		text = textOf(e, c.checked)
 		c.texts[e.ID()] = text
 	}
@@ -141,8 +141,8 @@ func (v *possibleValues) restrict(g goal) bool {
 			spans = complement(spans)
 		}
 		name := g.partText(operand)
-		possible, known := v.nums[name]
-		if !known {
+		possible, seen := v.nums[name]
+		if !seen {
 			possible = possibleNumbers(g.fact(operand))
 		}
 		v.nums[name] = intersect(possible, spans)
@@ -151,16 +151,16 @@ func (v *possibleValues) restrict(g goal) bool {
 	if operand, texts := g.textComparison(g.e); operand != nil {
 		texts.isComplement = texts.isComplement == g.want
 		name := g.partText(operand)
-		if possible, known := v.texts[name]; known {
+		if possible, seen := v.texts[name]; seen {
 			texts = possible.intersect(texts)
 		}
 		v.texts[name] = texts
 		return name == "" || texts.isComplement || len(texts.words) > 0
 	}
 	name, want := g.canonicalName()
-	previous, known := v.flags[name]
+	previous, seen := v.flags[name]
 	v.flags[name] = want
-	return name == "" || !known || previous == want
+	return name == "" || !seen || previous == want
 }
 
 // canonicalName returns a key for a goal that cannot be split, and the value required for that key.
@@ -194,7 +194,7 @@ func (g goal) canonicalName() (name string, want bool) {
 // isConsistent reports whether the values respect the dependencies among [Facts]. For example,
 // payee.black implies payee.listed, payee.present, any.black, any.listed and any.present.
 func (v *possibleValues) isConsistent() bool {
-	isFalse := func(name string) bool { isTrue, known := v.flags[name]; return known && !isTrue }
+	isFalse := func(name string) bool { isTrue, seen := v.flags[name]; return seen && !isTrue }
 	canBeListed := func(subject string) bool {
 		return !isFalse(subject+".listed") && !isFalse(subject+".present") && !isFalse("any.listed") && !isFalse("any.present")
 	}

@@ -20,17 +20,17 @@ var chainAliases = map[string]string{
 
 // chains is the set of the short names of all supported chains.
 var chains = func() map[string]bool {
-	known := newSet("near", "eos", "sui", "flow", "neo", "waves", "iota", "nano", "sei", "kava", "theta", "stx", "ckb", "ar", "dcr", "rvn", "beam", "grin", "xem", "lsk", "steem", "hive", "icx", "ont", "qtum", "sc")
+	set := newSet("near", "eos", "sui", "flow", "neo", "waves", "iota", "nano", "sei", "kava", "theta", "stx", "ckb", "ar", "dcr", "rvn", "beam", "grin", "xem", "lsk", "steem", "hive", "icx", "ont", "qtum", "sc")
 	for _, names := range []map[string]string{chainOf, chainAliases} {
 		for _, chain := range names {
-			known[chain] = true
+			set[chain] = true
 		}
 	}
 	for chain := range base58Versions {
-		known[chain] = true
+		set[chain] = true
 	}
-	delete(known, "") // chainOf maps multi-chain assets to ""
-	return known
+	delete(set, "") // chainOf maps multi-chain assets to ""
+	return set
 }()
 
 // aliasesByChain is the inverse of chainAliases.

@@ -316,8 +316,8 @@ func (c *Codes) findOperator(value string) (name institutionName, colon int) {
 			return name, colon
 		}
 	}
-	if known := walletOperators[operator]; known != nil {
-		return institutionName{institution: &known.institution}, colon
+	if builtin := walletOperators[operator]; builtin != nil {
+		return institutionName{institution: &builtin.institution}, colon
 	}
 	return institutionName{}, colon
 }

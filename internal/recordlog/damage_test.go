@@ -181,7 +181,7 @@ func FuzzDamagedSegment(f *testing.F) {
 		if i%8 == 0 {
 			embedded = make([]byte, headBytes+len(data))
 			encodeFrame(embedded, i, [2]uint64{}, data)
-			setChecksums(embedded, positionOf(1, 100))
+			setChecksums(embedded, newPosition(1, 100))
 			embedded = embedded[:min(len(embedded), 200)]
 		}
 	}

@@ -23,7 +23,7 @@ var (
 // have higher positions. Positions stay valid when the log is reopened.
 type Position uint64
 
-func positionOf(number uint32, offset int64) Position {
+func newPosition(number uint32, offset int64) Position {
 	return Position(number)<<32 | Position(offset)
 }
 

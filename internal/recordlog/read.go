@@ -52,7 +52,7 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 				l.reportDamage(s.segmentFlags, s.number, lostBytes(max(headBytes, rec.end-int64(start))))
 				continue
 			}
-			if from <= rec.at && rec.at < to && !yield(positionOf(s.number, rec.start), rec.at, rec.data) {
+			if from <= rec.at && rec.at < to && !yield(newPosition(s.number, rec.start), rec.at, rec.data) {
 				return false, nil
 			}
 			if err := ctx.Err(); err != nil {
@@ -71,7 +71,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 	}
 	from = max(from, l.oldestReadable())
 	return l.eachSegment(ctx, from, to, func(s *segment) (bool, error) {
-		if positionOf(s.number, 0) >= before {
+		if newPosition(s.number, 0) >= before {
 			return true, nil
 		}
 		var blocks []block
@@ -88,14 +88,14 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 		}
 		defer r.file.Close()
 		for _, b := range slices.Backward(blocks) {
-			if b.newest < from || b.oldest >= to || positionOf(s.number, int64(b.start)) >= before {
+			if b.newest < from || b.oldest >= to || newPosition(s.number, int64(b.start)) >= before {
 				continue
 			}
 			if err := ctx.Err(); err != nil {
 				return false, err
 			}
 			for _, rec := range slices.Backward(l.readBlock(s, r, b)) {
-				p := positionOf(s.number, rec.start)
+				p := newPosition(s.number, rec.start)
 				if p < before && from <= rec.at && rec.at < to && !yield(p, rec.at, rec.data) {
 					return false, nil
 				}

@@ -34,7 +34,7 @@ type record struct {
 // set, so that the caller can skip it. If its header is damaged, rec.end is 0.
 func (r *reader) record(start int64) (rec record, ok bool) {
 	b := r.bytes(start, headBytes)
-	if b == nil || !isValidHead(b, positionOf(r.number, start)) {
+	if b == nil || !isValidHead(b, newPosition(r.number, start)) {
 		return record{}, false
 	}
 	h := readHead(b)

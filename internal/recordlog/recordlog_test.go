@@ -304,7 +304,7 @@ func TestWritingResumesAfterDiskError(t *testing.T) {
 	partialWrite := make([]byte, 3*headBytes)
 	for i := range 3 {
 		encodeFrame(partialWrite[i*headBytes:], 2, [2]uint64{1}, nil)
-		setChecksums(partialWrite[i*headBytes:][:headBytes], positionOf(l.number, l.size+int64(i*headBytes)))
+		setChecksums(partialWrite[i*headBytes:][:headBytes], newPosition(l.number, l.size+int64(i*headBytes)))
 	}
 	if _, err := writableFile.WriteAt(partialWrite, l.size); err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func (l *Log) writeRecords(frames []byte) error {
 	records := 0
 	for n, frameLength := 0, 0; n < len(frames); n += frameLength {
 		frameLength = frameBytes(frames[n:])
-		setChecksums(frames[n:n+frameLength], positionOf(l.number, l.size+int64(n)))
+		setChecksums(frames[n:n+frameLength], newPosition(l.number, l.size+int64(n)))
 		records++
 	}
 	if err := l.freeSpace(int64(len(frames)) + indexFileBytes(2*records, 1+len(frames)/blockBytes)); err != nil {
