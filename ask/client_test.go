@@ -26,7 +26,7 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 		answer, err := c.Check(t.Context(), Payment{TransactionID: "T-1", Time: time.UnixMilli(1767225600000), Amount: 9900, Currency: "CNY",
 			Subjects: []Subject{Payee("merchant", "0102/4711"), Payer("phone", "\xff"), {Kind: "ip", Value: "203.0.113.7"}}})
 		if err != nil || answer.Advice != Allow || answer.DecisionID != "d1" || answer.ResponseCode != "00" || !answer.Authorize() {
-			t.Errorf("%+v, %v", answer, err)
+			t.Errorf("got %+v, %v", answer, err)
 		}
 		want := `{"payment":{"transactionId":"T-1","amount":9900,"currency":"CNY","timeMs":1767225600000},"subjects":[` +
 			`{"kind":"merchant","role":"payee","value":"0102/4711"},{"kind":"phone","role":"payer","unread":"is not UTF-8"},{"kind":"ip","value":"203.0.113.7"}]}`
@@ -49,7 +49,7 @@ func TestReasonHasExitOfListing(t *testing.T) {
 			network.nodes[0].setAnswer(0, `{"advice":"deny","reasons":[`+reason+`]}`, true)
 			answer, _, err := checkPayment(t.Context(), c)
 			if err != nil || len(answer.Reasons) != 1 || !reflect.DeepEqual(answer.Reasons[0].Exit, want) {
-				t.Errorf("%s: %+v, %v", reason, answer, err)
+				t.Errorf("%s: got %+v, %v", reason, answer, err)
 			}
 		}
 	})
@@ -64,7 +64,7 @@ func TestCallAsksNextNode(t *testing.T) {
 		var response struct{ Results []struct{ Decisions int } }
 		request := map[string]any{"outcomes": []map[string]string{{"transactionId": "T-1", "result": "charged_back"}}}
 		if err := c.Call(t.Context(), "Decisions/ReportOutcomes", request, &response); err != nil || len(response.Results) != 1 || response.Results[0].Decisions != 1 {
-			t.Errorf("%+v, %v", response, err)
+			t.Errorf("got %+v, %v", response, err)
 		}
 		if err := c.Call(t.Context(), "Decisions/ReportOutcomes", request, &[]int{}); err == nil || errors.Is(err, ErrNoAnswer) {
 			t.Errorf("a response that does not fit the type: %v", err)
@@ -126,11 +126,11 @@ func TestNextNodeAnswersForUnresponsiveNode(t *testing.T) {
 		c := network.newClient(network.newConfig())
 		network.net.Dark(hostName(0), true)
 		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != nodeTimeout {
-			t.Errorf("%+v, %v after %s", answer, err, elapsed)
+			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 		for range 20 { // later requests skip the unresponsive node
 			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed != 0 {
-				t.Errorf("%v after %s", err, elapsed)
+				t.Errorf("got %v after %s", err, elapsed)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -154,7 +154,7 @@ func TestOtherNodesComeFromNetworkRecords(t *testing.T) {
 		}
 		network.nodes[0].setAnswer(503, `{"code":"unavailable","message":"it starts"}`, false)
 		if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || network.nodes[2].requestCount() != 1 {
-			t.Errorf("%+v, %v", answer, err)
+			t.Errorf("got %+v, %v", answer, err)
 		}
 	})
 }
@@ -166,7 +166,7 @@ func TestNodesShareShortTimeout(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		if answer, elapsed, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || elapsed != 50*time.Millisecond {
-			t.Errorf("%+v, %v after %s", answer, err, elapsed)
+			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 	})
 }
@@ -188,7 +188,7 @@ func TestNextNodeAnswersForUnreadyNode(t *testing.T) {
 				c := network.newClient(network.newConfig())
 				network.nodes[0].setAnswer(reply.status, reply.answer, false)
 				if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != 0 {
-					t.Errorf("%+v, %v after %s", answer, err, elapsed)
+					t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 				}
 			})
 		})
@@ -217,19 +217,19 @@ func TestErrorIsReturnedWithinTimeout(t *testing.T) {
 		network.net.Dark(hostName(1), true)
 		answer, elapsed, err := checkPayment(t.Context(), c)
 		if !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed != requestTimeout {
-			t.Errorf("%+v, %v after %s", answer, err, elapsed)
+			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(downTimeout/2, cancel)
 		if _, elapsed, err := checkPayment(ctx, c); !errors.Is(err, context.Canceled) || elapsed != downTimeout/2 {
-			t.Errorf("%v after %s", err, elapsed)
+			t.Errorf("got %v after %s", err, elapsed)
 		}
 		time.AfterFunc(downTimeout/2, c.Close)
 		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || elapsed != downTimeout/2 {
-			t.Errorf("%v after %s", err, elapsed)
+			t.Errorf("got %v after %s", err, elapsed)
 		}
 		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrClosed) || elapsed != 0 {
-			t.Errorf("%v after %s", err, elapsed)
+			t.Errorf("got %v after %s", err, elapsed)
 		}
 	})
 }
@@ -247,7 +247,7 @@ func TestRetryWaitsAsLongAsBusyNodeAsks(t *testing.T) {
 		}
 		setBusy("20s")
 		if _, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || elapsed != 0 {
-			t.Errorf("%v after %s", err, elapsed)
+			t.Errorf("got %v after %s", err, elapsed)
 		}
 	})
 }
@@ -265,7 +265,7 @@ func TestNoRequestWaitsWhileAllNodesAreDown(t *testing.T) {
 		}
 		for range 20 {
 			if answer, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed != 0 {
-				t.Errorf("%+v, %v after %s", answer, err, elapsed)
+				t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 			}
 		}
 	})
@@ -283,7 +283,7 @@ func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 		}
 		for range 20 {
 			if answer, elapsed, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed > 2*downTimeout {
-				t.Errorf("%+v, %v after %s", answer, err, elapsed)
+				t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 			}
 		}
 		for i := range network.nodes {
@@ -338,7 +338,7 @@ func TestRequestSurvivesClosedConnection(t *testing.T) {
 		for range 3 {
 			network.net.Reset(hostName(0))
 			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed > 2*maxBackoff {
-				t.Errorf("%v after %s", err, elapsed)
+				t.Errorf("got %v after %s", err, elapsed)
 			}
 		}
 	})
@@ -351,7 +351,7 @@ func TestGoroutinesShareConnections(t *testing.T) {
 		for range 500 {
 			wg.Go(func() {
 				if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {
-					t.Errorf("%+v, %v", answer, err)
+					t.Errorf("got %+v, %v", answer, err)
 				}
 			})
 		}
@@ -372,7 +372,7 @@ func TestBurstOfRequestsIsAnswered(t *testing.T) {
 		for range 1000 {
 			wg.Go(func() {
 				if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {
-					t.Errorf("%+v, %v", answer, err)
+					t.Errorf("got %+v, %v", answer, err)
 				}
 			})
 		}
@@ -439,11 +439,11 @@ func TestSilentlyDroppedConnectionIsReplaced(t *testing.T) {
 		wg.Wait()
 		outages.Add(1)
 		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed > 2*nodeTimeout+maxBackoff {
-			t.Errorf("%+v, %v after %s", answer, err, elapsed)
+			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 		for range 50 {
 			if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed > maxBackoff {
-				t.Errorf("%v after %s", err, elapsed)
+				t.Errorf("got %v after %s", err, elapsed)
 			}
 		}
 	})

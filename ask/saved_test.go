@@ -40,7 +40,7 @@ func TestSavedNodesAreAskedWhileNodeIsDown(t *testing.T) {
 		network.net.Reset(hostName(0))
 		c := network.openProfile(path)
 		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != 0 {
-			t.Errorf("%+v, %v after %s", answer, err, elapsed)
+			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 		if got := c.Nodes(); !slices.Equal(got, []string{"127.0.0.1:1", "127.0.0.1:2"}) {
 			t.Errorf("got nodes %q", got)
@@ -79,7 +79,7 @@ func TestReadOnlyProfileFolderIsNoError(t *testing.T) {
 			t.Fatal(err)
 		}
 		if answer, _, err := checkPayment(t.Context(), network.openProfile(path)); err != nil || !answer.Authorize() {
-			t.Errorf("%+v, %v", answer, err)
+			t.Errorf("got %+v, %v", answer, err)
 		}
 	})
 }

@@ -53,12 +53,12 @@ func TestAmountsAreParsed(t *testing.T) {
 		err := q.Set("amount", c.text)
 		if c.wantError != "" {
 			if err == nil || !strings.Contains(err.Error(), c.wantError) {
-				t.Errorf("%q in %q: %v", c.text, c.unit, err)
+				t.Errorf("%q in %q: got %v", c.text, c.unit, err)
 			}
 			continue
 		}
 		if err != nil || q.Payment.GetAmount() != c.want {
-			t.Errorf("%q in %q: %d, %v", c.text, c.unit, q.Payment.GetAmount(), err)
+			t.Errorf("%q in %q: got %d, %v", c.text, c.unit, q.Payment.GetAmount(), err)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestYuanNeedCurrencyWithTwoDecimals(t *testing.T) {
 			}
 		}
 		if err := q.Valid(); (err == nil) != isAccepted || !isAccepted && !strings.Contains(err.Error(), "give it as amount_decimal") {
-			t.Errorf("%s: %v", currency, err)
+			t.Errorf("%s: got %v", currency, err)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func TestCheckCertificateReportsExpiry(t *testing.T) {
 			err := p.CheckCertificate(now)
 			certificateErr, ok := errors.AsType[*client.CertificateError](err)
 			if ok != (c.want != "") || ok && (certificateErr.HasExpired != c.wantExpired || !strings.Contains(err.Error(), c.want)) {
-				t.Errorf("%v, want %q", err, c.want)
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -115,7 +115,7 @@ func TestErrorNamesOtherNetwork(t *testing.T) {
 		client.GiveUpAfter(t, time.Hour)
 		ctx := await.Context(t)
 		if _, err := c.Network(ctx); err == nil || !strings.HasPrefix(err.Error(), "profile: "+p.Endpoint+want) {
-			t.Errorf("%v, want %s", err, want)
+			t.Errorf("got %v, want %s", err, want)
 		}
 		if ctx.Err() != nil {
 			t.Error("the client retried a permanent failure")

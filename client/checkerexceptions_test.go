@@ -55,7 +55,7 @@ func TestOwnExceptionsApplyAtForeignNode(t *testing.T) {
 				}
 				answer := fake.checkDevice(c.value)
 				if answer.Advice != c.want || c.reason != "" && adviceOfRule(answer, c.reason) != c.want || answer.OtherInstitution.GetName() != "hub" {
-					t.Errorf("%v, want %s", answer, c.want)
+					t.Errorf("got %v, want %s", answer, c.want)
 				}
 			})
 		})
@@ -68,7 +68,7 @@ func TestOwnNodesAreAskedBeforeForeignNodes(t *testing.T) {
 		fake.nodes[0].ownPeers = []string{secondNode.address}
 		fake.nodes[0].setBeforeAnswer(func(context.Context, *apiv1.CheckRequest) error { return status.Error(codes.Unavailable, "going down") })
 		if answer := fake.checkDevice("fine"); answer.OtherInstitution != nil || secondNode.answered() != 1 || fake.nodes[1].answered() != 0 {
-			t.Errorf("%v; the second own node answered %d checks, the node of another institution %d", answer, secondNode.answered(), fake.nodes[1].answered())
+			t.Errorf("%v; our second node answered %d checks, the node of another institution %d", answer, secondNode.answered(), fake.nodes[1].answered())
 		}
 	})
 }

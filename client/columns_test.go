@@ -80,7 +80,7 @@ func TestLateKeyOfPaymentIsReported(t *testing.T) {
 		}
 	}
 	if !errors.Is(err, io.EOF) || !strings.Contains(last.Fault, "--column '付款手机号=payer.phone'") {
-		t.Errorf("%v, %+v", err, last)
+		t.Errorf("got %v, %+v", err, last)
 	}
 }
 

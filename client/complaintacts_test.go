@@ -119,7 +119,7 @@ func TestWordsAreSealedForAllSigners(t *testing.T) {
 		canRead bool
 	}{{"the hub", hub, true}, {"the filer", filer, true}, {"the auditor who signs", signingAuditor, true}, {"another auditor", otherAuditor, false}} {
 		if _, err := reader.profile.OpenWords(answering.Words.Data); (err == nil) != reader.canRead {
-			t.Errorf("%s: %v", reader.name, err)
+			t.Errorf("%s: got %v", reader.name, err)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestMemberPassesComplaintsToHub(t *testing.T) {
 	}
 	hub.err = errors.New("no node of the hub could be reached")
 	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, list, false); !errors.Is(err, hub.err) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v", err)
 	}
 	if _, _, err := FileComplaints(t.Context(), hub, &Author{}, list[:1], false); err != nil {
 		t.Errorf("a request is sent although all complaints are refused: %v", err)

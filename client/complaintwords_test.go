@@ -44,7 +44,7 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 				got = append(got, act.String())
 			}
 			if strings.Join(got, " ") != c.want {
-				t.Errorf("%v, want %s", got, c.want)
+				t.Errorf("got %v, want %s", got, c.want)
 			}
 		})
 	}
@@ -53,15 +53,15 @@ func TestActsOnComplaintDependOnInstitution(t *testing.T) {
 func TestMoneyLaunderingListingsAreNotNamed(t *testing.T) {
 	d := &apiv1.Decision{Answer: &apiv1.CheckResponse{Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 29}, {Rule: "large"}}}}
 	if _, err := OpenListings(d); !errors.Is(err, ErrNoNotice) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v", err)
 	}
 	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "9.1", Code: 12}, &apiv1.Reason{Listing: "9.1", Code: 12})
 	if ids, err := OpenListings(d); err != nil || len(ids) != 1 || ids[0].String() != "9.1" {
-		t.Errorf("%v, %v", ids, err)
+		t.Errorf("got %v, %v", ids, err)
 	}
 	d.Answer.Reasons = d.Answer.Reasons[1:2]
 	if _, err := OpenListings(d); !errors.Is(err, ErrNoListing) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 	auditor, auditorKey, auditorSigner := newInstitution(3, risk.RoleAuditor)
 	all := []*apiv1.Institution{hub, member, auditor}
 	if keys, err := AuditorKeys(all, time.Now()); err != nil || !slices.Equal(keys, []risk.Signer{auditorSigner}) {
-		t.Errorf("%v, %v", keys, err)
+		t.Errorf("got %v, %v", keys, err)
 	}
 	a := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, Keys: []ed25519.PrivateKey{key}}
 	decision := &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{9}, Act: risk.Uphold}}}
@@ -103,7 +103,7 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := drafted.Draft.VerifyAmong(a.Network, all, time.Now()); (err == nil) != c.isAccepted {
-				t.Errorf("%v", err)
+				t.Errorf("got %v", err)
 			}
 			if err := drafted.Draft.Verify(a.Network, hub.AuthorKeys, time.Now()); err == nil {
 				t.Error("a draft with an auditor's key is accepted although only the hub's keys are known")

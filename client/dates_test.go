@@ -52,6 +52,6 @@ func TestContradictingDateIsRejected(t *testing.T) {
 		last = row
 	}
 	if last.Line != 1003 || !strings.Contains(last.Fault, "have the day first") {
-		t.Errorf("%+v", last)
+		t.Errorf("got %+v", last)
 	}
 }

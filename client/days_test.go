@@ -77,7 +77,7 @@ func TestDateUsesMachineTimeZone(t *testing.T) {
 			{"delisted", &report.Delisted, last},
 		} {
 			if err := report.Set(f.field, c.date); err != nil || *f.target != f.want {
-				t.Errorf("%s, %s=%s: %s (%v), want %s", c.zone, f.field, c.date,
+				t.Errorf("%s, %s=%s: got %s (%v), want %s", c.zone, f.field, c.date,
 					time.UnixMilli(*f.target).UTC(), err, time.UnixMilli(f.want).UTC())
 			}
 		}
@@ -103,7 +103,7 @@ func TestImportReportsTimeZone(t *testing.T) {
 			}
 		}
 		if got := importReport(t, nil, report, c.text, csv); got.err != nil || got.Accepted != 1 || got.Zone != c.want {
-			t.Errorf("%s: %q, %s (%v), want %q", c.name, got.Zone, got.counts(), got.err, c.want)
+			t.Errorf("%s: got %q, %s (%v), want %q", c.name, got.Zone, got.counts(), got.err, c.want)
 		}
 	}
 }

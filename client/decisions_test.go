@@ -74,7 +74,7 @@ func TestPaymentResultWordsAreParsed(t *testing.T) {
 	for text, want := range map[string]string{"approved": "approved", "Charged back": "charged_back", "CHARGEBACK": "charged_back", "confirmed-fraud": "confirmed_fraud", "拒付": "charged_back", "lost": ""} {
 		o := &apiv1.PaymentOutcome{}
 		if err := client.SetOutcome(o, "result", text); o.Result != want || (err == nil) != (want != "") {
-			t.Errorf("%s: %q, %v", text, o.Result, err)
+			t.Errorf("%s: got %q, %v", text, o.Result, err)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestAmountTextHasDecimalsOfCurrency(t *testing.T) {
 		want     string
 	}{{9950, "CNY", "99.50 CNY"}, {5, "CNY", "0.05 CNY"}, {-5, "CNY", "-0.05 CNY"}, {500, "JPY", "500 JPY"}, {1500, "KWD", "1.500 KWD"}, {7, "", "7"}, {7, "PTS", "7 PTS"}} {
 		if got := client.AmountText(c.minor, c.currency); got != c.want {
-			t.Errorf("%d %s: %s", c.minor, c.currency, got)
+			t.Errorf("%d %s: got %s", c.minor, c.currency, got)
 		}
 	}
 }

@@ -281,8 +281,8 @@ func KeysInUse(keys []*apiv1.AuthorKey, now time.Time) (ids []risk.ID, err error
 	return ids, nil
 }
 
-// MaySign reports whether one of the given keys still has to sign. It returns an error if none of
-// the given keys is a signer of the draft.
+// MaySign reports whether any of keys has yet to sign. It returns an error if none of them is a
+// signer.
 func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }

@@ -178,7 +178,7 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			err := network.parseDraft(t, text).Verify(c.network, c.keys, c.now)
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.HasPrefix(err.Error(), c.want)) {
-				t.Errorf("%v, want %q", err, c.want)
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -237,7 +237,7 @@ func TestOtherFilesAreNotDrafts(t *testing.T) {
 		"a huge file":                        {strings.Repeat(" ", 9<<20), "has 9437184 bytes"},
 	} {
 		if _, err := client.ParseCommandDraft([]byte(c.text)); err == nil || !strings.HasPrefix(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %q", name, err, c.want)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }
@@ -255,7 +255,7 @@ func TestDraftIsReadInEachEncoding(t *testing.T) {
 		"UTF-16":               utf16Text,
 	} {
 		if d, err := client.ParseCommandDraft(saved); err != nil || d.ID() != network.parseDraft(t, []byte(text)).ID() {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

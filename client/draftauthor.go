@@ -170,7 +170,7 @@ func (d *CommandDraft) isDecision() bool {
 	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool { return c.Params.Kind() != risk.KindAnswerComplaints })
 }
 
-// Cosign signs a draft with the author's keys that still have to sign it.
+// Cosign adds the author's pending signatures to a draft.
 func (a *Author) Cosign(d *CommandDraft) error {
 	if _, err := d.MaySign(a.KeyIDs()...); err != nil {
 		return err

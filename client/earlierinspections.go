@@ -84,7 +84,7 @@ func (e *earlierResults) validate(r *Report) error {
 // maxLookups limits concurrent merchant lookups.
 const maxLookups = 8
 
-// findEarlierResults finds the earlier results of each merchant that has a dated result in the file.
+// findEarlierResults loads the ledger's results for each merchant with a dated result in the file.
 func (m *inspectedMerchants) findEarlierResults(ctx context.Context) error {
 	results := m.importer.Template.inspections
 	var merchants []token.Subject

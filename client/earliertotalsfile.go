@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// earlierTotalsTable has the columns of a file with earlier totals; see [figures.EarlierTotals].
+// earlierTotalsTable lists the columns of a file of payment totals from before daily reporting
+// began; see [figures.EarlierTotals].
 var earlierTotalsTable = []listfile.Field{
 	{Name: "count", Titles: "笔数 累计笔数 交易笔数 累计交易笔数 payments", Required: true},
 	{Name: "amount", Titles: "累计金额 累计交易金额", Required: true, Alternative: "amount_decimal"}, {Name: "amount_decimal"}, {Name: "currency"},

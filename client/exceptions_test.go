@@ -42,9 +42,9 @@ func TestSharedValueNeedsAnybody(t *testing.T) {
 		_, err := c.PutOverride(t.Context(), e)
 		switch {
 		case test.wantError == "" && err != nil:
-			t.Errorf("%s: %v", test.value, err)
+			t.Errorf("%s: got %v", test.value, err)
 		case test.wantError != "" && (err == nil || !strings.HasPrefix(err.Error(), test.wantError) || !strings.Contains(err.Error(), "--anybody") || len(n.overrides) != before):
-			t.Errorf("%s: %v, want %q", test.value, err, test.wantError)
+			t.Errorf("%s: got %v, want %q", test.value, err, test.wantError)
 		}
 		e.Anybody = true
 		if _, err := c.PutOverride(t.Context(), e); err != nil {

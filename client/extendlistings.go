@@ -141,7 +141,7 @@ func sortListings(listings []matchedListing) []matchedListing {
 	return listings
 }
 
-// countLeaves returns the number of different leaves among sorted ids.
+// countLeaves returns the number of distinct ledger entries that the sorted IDs refer to.
 func countLeaves(ids []risk.ListingID) (n int) {
 	for i := range ids {
 		if i == 0 || ids[i].Leaf != ids[i-1].Leaf {

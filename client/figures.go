@@ -438,7 +438,7 @@ func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, report *fig
 	return nil
 }
 
-// markUncommitted marks the days of a month whose hash is not in the ledger.
+// markUncommitted flags each day of the month that has no matching hash in the ledger.
 func markUncommitted(ctx context.Context, node MonthNode, report *figures.Month, last string, days []figures.Day) error {
 	ledger, ok := node.(commitmentNode)
 	if !ok {

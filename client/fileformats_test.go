@@ -130,7 +130,7 @@ func TestOtherFilesAreRefused(t *testing.T) {
 	} {
 		_, err := client.NewRowReader(strings.NewReader(text), client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields()})
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got %v", text, err)
 		}
 	}
 	// A late line in a different encoding invalidates only that line.

@@ -160,7 +160,7 @@ func TestOpeningsNameInstitutionOfReportingID(t *testing.T) {
 	}
 	for _, invalidLine := range []string{"acme", reporter.String() + " 12 Acme", reporter.String() + " " + risk.ID(salt).String()} {
 		if _, err := loadOpenings(line + invalidLine + "\n"); err == nil || !strings.Contains(err.Error(), "openings.txt:2: write REPORTER SALT NAME") {
-			t.Errorf("%q: %v", invalidLine, err)
+			t.Errorf("%q: got %v", invalidLine, err)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 	return d
 }
 
-// Reasons to skip a row although it has the transaction number of a fraud.
+// Reasons to skip a row even though its transaction number matches a fraud.
 const (
 	skippedNoMatch         = "is not among the subjects that the node has checked for this payment; check that the columns are right"
 	skippedOtherPayment    = "belongs to another payment with the same number as a fraud"

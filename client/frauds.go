@@ -40,7 +40,7 @@ type FraudFinder struct {
 	blamer      *blamer // created at the first card-present payment
 }
 
-// Fraud is one subject of a payment in the file that was confirmed as a fraud.
+// Fraud is one subject of a payment that was confirmed as fraud.
 type Fraud struct {
 	Line        int
 	Transaction string

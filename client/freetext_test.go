@@ -107,6 +107,6 @@ func TestEscapedCellsAreUnescaped(t *testing.T) {
 	network := newNetwork(t)
 	o := client.RowOptions{Format: client.FormatCSV}
 	if got := importText(t, network, risk.KindPhone, "phone,note\n'+8613800138000,'=SUM(A1)\n+8613800138000,=SUM(A1)\n", o); got.Accepted != 1 || got.Unchanged != 1 {
-		t.Errorf("%s %v", got.counts(), got.rejects)
+		t.Errorf("got %s %v", got.counts(), got.rejects)
 	}
 }

@@ -27,7 +27,7 @@ func TestInspectionTablesAreRead(t *testing.T) {
 	} {
 		rows, err := OpenInspections(strings.NewReader(c.text), RowOptions{Format: FormatCSV})
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v", name, err)
 			continue
 		}
 		rejects := ""
@@ -37,7 +37,7 @@ func TestInspectionTablesAreRead(t *testing.T) {
 		}}
 		r, err := im.Run(t.Context(), rows)
 		if got := fmt.Sprintf("%d read, %d listed, %d ended%s", r.Read, r.Accepted, r.Ended, rejects); err != nil || got != c.want {
-			t.Errorf("%s: %s (%v), want %s", name, got, err, c.want)
+			t.Errorf("%s: got %s (%v), want %s", name, got, err, c.want)
 		}
 	}
 	if _, err := OpenInspections(strings.NewReader("merchant,next\n"), RowOptions{Format: FormatCSV}); err == nil || !strings.Contains(err.Error(), "none has the result") {
@@ -83,7 +83,7 @@ func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
 		got := fmt.Sprintf("%d listed, %d ended%s", r.Accepted, r.Ended, rejects)
 		for _, part := range strings.Split(c.want, "; ") {
 			if !strings.Contains(got, part) || strings.Count(got, "; line") != strings.Count(c.want, "; line") {
-				t.Errorf("%s: %s (%v), want %s", name, got, err, c.want)
+				t.Errorf("%s: got %s (%v), want %s", name, got, err, c.want)
 				break
 			}
 		}

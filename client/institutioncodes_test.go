@@ -85,7 +85,7 @@ func TestInstitutionCodesAreChanged(t *testing.T) {
 			got = err.Error()
 		}
 		if got != step.want && (err == nil || !strings.HasPrefix(got, step.want)) && (err == nil || !strings.Contains(got, step.want)) {
-			t.Errorf("%s, want %s", got, step.want)
+			t.Errorf("got %s, want %s", got, step.want)
 		}
 	}
 }

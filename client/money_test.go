@@ -13,7 +13,7 @@ func TestOtherCurrencySignIsRefused(t *testing.T) {
 		{"PTS 500", "CNY", "is not an amount"}, {"500", "156", "its three letters, such as CNY"}, {"500", "", "its three letters"},
 	} {
 		if got, err := Money(c.text, c.currency); err == nil || !strings.Contains(err.Error(), c.wantError) {
-			t.Errorf("%s in %s: %d, %v; want %q", c.text, c.currency, got, err, c.wantError)
+			t.Errorf("%s in %s: got %d, %v; want %q", c.text, c.currency, got, err, c.wantError)
 		}
 	}
 }
@@ -27,12 +27,12 @@ func TestMoneyUsesDecimalsOfCurrency(t *testing.T) {
 		{"5000.00", "JPY", 5000}, {"5,000.00", "JPY", 5000}, {"1,250.000", "CNY", 125000}, {"12.5000", "CNY", 1250}, {"0.000", "CNY", 0}, {"5.000", "KWD", 5000}, {"1250.000", "CNY", 125000}, {"100.10000000000001", "CNY", 10010},
 	} {
 		if got, err := Money(c.text, c.currency); err != nil || got != c.want {
-			t.Errorf("%s in %s: %d, %v; want %d", c.text, c.currency, got, err, c.want)
+			t.Errorf("%s in %s: got %d, %v; want %d", c.text, c.currency, got, err, c.want)
 		}
 	}
 	for text, currency := range map[string]string{"5.000": "JPY", "12.500": "CNY", "5000.50": "JPY", "1.255": "CNY"} { // can mean five thousand or five
 		if got, err := Money(text, currency); err == nil || !strings.Contains(err.Error(), "decimals") {
-			t.Errorf("%s in %s: %d, %v", text, currency, got, err)
+			t.Errorf("%s in %s: got %d, %v", text, currency, got, err)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestCurrencySignMatchesCurrency(t *testing.T) {
 		isAccepted       bool
 	}{{"$5", "CNY", false}, {"$5", "HKD", true}, {"€5", "USD", false}, {"￥5", "CNY", true}, {"5元", "USD", false}, {"5", "THB", true}, {"THB 5", "THB", true}, {"THB 5", "CNY", false}} {
 		if err := validateSign(c.amount, c.currency); (err == nil) != c.isAccepted {
-			t.Errorf("%s in %s: %v", c.amount, c.currency, err)
+			t.Errorf("%s in %s: got %v", c.amount, c.currency, err)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestTitleMatchesCurrency(t *testing.T) {
 	}{{"金额(美元)", "CNY", false}, {"金额（美元）", "USD", true}, {"Amount (USD)", "CNY", false}, {"Amount (RMB)", "CNY", true}, {"金额(人民币元)", "USD", false}, {"金额(元)", "CNY", true},
 		{"Amount (USD or CNY)", "EUR", true}, {"all amounts", "CNY", true}, {"amount", "JPY", true}} {
 		if err := TitleFits(c.title, c.currency); (err == nil) != c.isAccepted {
-			t.Errorf("%s in %s: %v", c.title, c.currency, err)
+			t.Errorf("%s in %s: got %v", c.title, c.currency, err)
 		}
 	}
 }

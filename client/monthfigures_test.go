@@ -48,7 +48,7 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 			err = NothingClosed(m)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", month, err, want)
+			t.Errorf("%s: got %v, want %q", month, err, want)
 		}
 	}
 }

@@ -46,10 +46,10 @@ func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
 	}
 	ownNode.stop()
 	if got := answeringNode(t, c); got != hubNode.address {
-		t.Errorf("%s answers while the own node is down, want %s", got, hubNode.address)
+		t.Errorf("%s answers while our node is down, want %s", got, hubNode.address)
 	}
 	if _, err := c.Overrides(t.Context()); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), ownNode.address) {
-		t.Errorf("exceptions while the own node is down: %v; want that %s does not answer", err, ownNode.address)
+		t.Errorf("exceptions while our node is down: %v; want that %s does not answer", err, ownNode.address)
 	}
 	listener, err := net.Listen("tcp", ownNode.address)
 	if err != nil {
@@ -59,11 +59,11 @@ func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
 	restarted.mu.Lock()
 	restarted.overrides = exceptions
 	restarted.mu.Unlock()
-	await.Condition(t, "the own node returns exceptions again", func() bool {
+	await.Condition(t, "our node returns exceptions again", func() bool {
 		list, err := c.Overrides(t.Context())
 		return err == nil && len(list) == 1
 	})
-	await.Condition(t, "the own node is called first again", func() bool { return answeringNode(t, c) == ownNode.address })
+	await.Condition(t, "our node is called first again", func() bool { return answeringNode(t, c) == ownNode.address })
 }
 
 // Our node's certificate is untrusted, and other institutions' nodes may not serve the request.

@@ -43,7 +43,7 @@ func TestNoticeNamesNextStepsAndNoReporter(t *testing.T) {
 func TestNoNoticeAboutMoneyLaundering(t *testing.T) {
 	moneyLaundering := &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "deny"}
 	if n, err := NoticeOf(newStoppedDecision(moneyLaundering), "acme", nil, false); !errors.Is(err, ErrNoNotice) {
-		t.Errorf("%v, %v", n, err)
+		t.Errorf("got %v, %v", n, err)
 	}
 	n, err := NoticeOf(newStoppedDecision(moneyLaundering, &apiv1.Reason{Listing: "42.0", Code: 12, Advice: "deny"}), "acme", nil, false)
 	if err != nil || strings.Contains(n.String(), "laundering") || strings.Contains(n.String(), "41.7") {

@@ -60,7 +60,7 @@ func TestForeignAllowIsRaisedWhileExceptionsAreUnknown(t *testing.T) {
 				fake.nodes[1].setAnswerChange(c.changeAnswer)
 				answer, err := fake.startAsker(client.AskerConfig{OtherInstitutions: true, NoAnswer: c.adviceForErrors}).Check(t.Context(), deviceQuestion(t, "good"))
 				if err != nil || answer.Advice != c.want || adviceOfRule(answer, "exceptions_unknown") != c.want || answer.OtherInstitution == nil {
-					t.Errorf("%v (%v), want %s", answer, err, c.want)
+					t.Errorf("got %v (%v), want %s", answer, err, c.want)
 				}
 			})
 		})
@@ -74,7 +74,7 @@ func TestExceptionsOfOldNodeAreCopied(t *testing.T) {
 		a := fake.startAsker(client.AskerConfig{OtherInstitutions: true})
 		answer, err := a.Check(t.Context(), deviceQuestion(t, "good"))
 		if err != nil || answer.Advice != "deny" || adviceOfRule(answer, risk.ReasonOverride) != "deny" || answer.OtherInstitution.GetName() != "hub" {
-			t.Errorf("%v (%v)", answer, err)
+			t.Errorf("got %v (%v)", answer, err)
 		}
 		checkTimed(t.Context(), a, deviceQuestion(t, "fine")).expect(t, "allow", codes.OK, 0)
 		time.Sleep(time.Hour)

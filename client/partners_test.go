@@ -16,7 +16,7 @@ func TestPastedOrderNumbersAreNormalised(t *testing.T) {
 			got = fmt.Sprint(err)
 		}
 		if got != want {
-			t.Errorf("%q: %s, want %s", text, got, want)
+			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
 }
@@ -28,7 +28,7 @@ func TestMoneyIsParsed(t *testing.T) {
 	} {
 		got, err := Money(c.text, c.currency)
 		if amount := fmt.Sprint(got); err == nil && amount != c.want || err != nil && !strings.HasPrefix(err.Error(), c.want) {
-			t.Errorf("%s %s: %d, %v; want %s", c.text, c.currency, got, err, c.want)
+			t.Errorf("%s %s: got %d, %v; want %s", c.text, c.currency, got, err, c.want)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestNamesOfPublishedListAreRead(t *testing.T) {
 		{"Al Example (AE) (مثال (original script); Example Two)", "-0- ", "", "Al Example (AE)|Al Example|مثال|Example Two"},
 	} {
 		if got := listedValues(t, client.FormatOFAC, sdnRecord(c.name, c.partyType, c.aliases)); got != c.want {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestImportReportsOmittedIdentifiers(t *testing.T) {
 	want := map[string]int{"ships and aircraft, because there is no kind of identifier for them": 2, "aliases of one word, which many people have": 1,
 		"aliases of up to three letters, which stand for many names": 1, "numbers of unknown registers": 1}
 	if got := rows.LeftOut(); !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, want %v", got, want)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestNumbersOfPublishedListAreRead(t *testing.T) {
 	} {
 		got := listedValues(t, client.FormatOFAC, sdnRecord("X Y", c.partyType, c.remarks+"."))
 		if got = strings.TrimPrefix(strings.TrimPrefix(got, "X Y"), "|"); got != c.want {
-			t.Errorf("%s: %s, want %s", c.remarks, got, c.want)
+			t.Errorf("%s: got %s, want %s", c.remarks, got, c.want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestDayIsParsedInAnyForm(t *testing.T) {
 	}
 	for _, text := range []string{" 2027-03-31 ", "２０２７-０３-３１", "\u00a02027-03-31\n", "２０２７年３月３１日", "2027/3/31"} {
 		if got, err := client.ParseUntil(text); err != nil || got != want {
-			t.Errorf("%q: %d, %v; want %d", text, got, err, want)
+			t.Errorf("%q: got %d, %v; want %d", text, got, err, want)
 		}
 	}
 	if got, err := client.ParseUntil("  "); err == nil {

@@ -75,7 +75,7 @@ func TestListUsesIdentifiersOfSuspects(t *testing.T) {
 		"merchants and contacts":                             {"商户号,联系人手机号\n0102/7101,13700109005\n", "merchant=0102/7101 phone=13700109005"},
 	} {
 		if got := readList(c.table, csvOptions(t)); got != c.want && (c.want != "stops" || !strings.HasPrefix(got, "stops: line 1: header: ")) {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 	for _, c := range [][]string{
@@ -84,7 +84,7 @@ func TestListUsesIdentifiersOfSuspects(t *testing.T) {
 		{"受害人手机号,嫌疑人账号\n13700109005,6228480402564890018\n", `stops: column: "受害人手机号" has identifiers of victims, and "嫌疑人账号" has not; import the file once for each of the two columns`, "受害人手机号=phone", "嫌疑人账号=account"},
 	} {
 		if got := readList(c[0], csvOptions(t, c[2:]...)); got != c[1] {
-			t.Errorf("%s with %q: %s, want %s", c[0], c[2:], got, c[1])
+			t.Errorf("%s with %q: got %s, want %s", c[0], c[2:], got, c[1])
 		}
 	}
 	json := client.RowOptions{Format: client.FormatNDJSON}
@@ -105,7 +105,7 @@ func TestPaymentHasPayerAndPayee(t *testing.T) {
 		"受害人账号,嫌疑人账号,承办民警电话\n1,2,3\n":         "payer.account=1 payee.account=2",
 	} {
 		if got := readPayments(table, csvOptions(t)); got != want {
-			t.Errorf("%s: %s, want %s", table, got, want)
+			t.Errorf("%s: got %s, want %s", table, got, want)
 		}
 	}
 }
@@ -113,10 +113,10 @@ func TestPaymentHasPayerAndPayee(t *testing.T) {
 func TestMappedColumnKeepsRole(t *testing.T) {
 	const table = "收款商户,付款卡,收款人\n1,2,3\n"
 	if got, want := readPayments(table, csvOptions(t, "收款商户=merchant", "付款卡=card", "收款人=account")), "payee.merchant=1 payer.card=2 payee.account=3"; got != want {
-		t.Errorf("%s, want %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 	if got, want := readPayments(table, csvOptions(t, "收款商户=other.merchant")), "other.merchant=1"; got != want {
-		t.Errorf("%s, want %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -128,7 +128,7 @@ func TestTableWithUnclearPartyIsRefused(t *testing.T) {
 	} {
 		got := readPayments(table, csvOptions(t))
 		if !strings.HasPrefix(got, "stops: ") || !strings.Contains(got, "--column '"+mapping+"'") {
-			t.Errorf("%s: %s", table, got)
+			t.Errorf("%s: got %s", table, got)
 		}
 		if got := readPayments(table, csvOptions(t, mapping)); strings.HasPrefix(got, "stops: ") || !strings.Contains(got, mapping[strings.IndexByte(mapping, '=')+1:]+"=") {
 			t.Errorf("%s with the column that the error names: %s", table, got)
@@ -136,7 +136,7 @@ func TestTableWithUnclearPartyIsRefused(t *testing.T) {
 	}
 	for _, table := range []string{"商户号,付款手机号,店员手机号,金额,优惠金额\n1,2,3,4,5\n", "商户号,终端号,金额\n1,2,3\n"} {
 		if got := readPayments(table, csvOptions(t)); strings.HasPrefix(got, "stops: ") {
-			t.Errorf("%s: %s", table, got)
+			t.Errorf("%s: got %s", table, got)
 		}
 	}
 }

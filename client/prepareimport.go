@@ -75,7 +75,7 @@ func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error
 	return nil
 }
 
-// OriginOf returns the default origin for a list of the given format.
+// OriginOf returns the default origin (who is responsible for the content) for a list format.
 func OriginOf(format Format) string {
 	if format == FormatIPsum {
 		return "copy:ipsum" // IPsum aggregates other people's lists

@@ -92,7 +92,7 @@ func TestListingWithFileTimeIsRenewed(t *testing.T) {
 		source := newSource(t, network, risk.KindDevice)
 		source.changed = changed
 		if got := source.importList("a\nb\n"); got.Extended != 2 {
-			t.Errorf("%s (%v)", got.counts(), got.err)
+			t.Errorf("got %s (%v)", got.counts(), got.err)
 		}
 		for range 10 {
 			time.Sleep(time.Minute)

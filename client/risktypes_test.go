@@ -103,7 +103,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 			errText, chinese = got.rejects[0].Reason, got.rejects[0].InChinese
 		}
 		if strings.Join(listings, ", ") != c.listings || c.wantError == "" != (errText == "") || !strings.Contains(errText, c.wantError) {
-			t.Errorf("%s: %q, %q; want %q, %q", name, listings, errText, c.listings, c.wantError)
+			t.Errorf("%s: got %q, %q; want %q, %q", name, listings, errText, c.listings, c.wantError)
 		}
 		if hasNoAnswer := c.answer == "nothing" && c.wantError != ""; hasNoAnswer != (got.err != nil) {
 			t.Errorf("%s: the import ended with %v", name, got.err)

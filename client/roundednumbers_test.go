@@ -43,11 +43,11 @@ func TestRoundedNumbersAreRejected(t *testing.T) {
 	} {
 		result, rejects, err := dryRun(t, risk.KindAccount, test.isExact, test.list)
 		if err != nil || result.Accepted != test.accepted {
-			t.Errorf("%s: %+v, %v, %v", test.name, result, rejects, err)
+			t.Errorf("%s: got %+v, %v, %v", test.name, result, rejects, err)
 		}
 		for _, r := range rejects {
 			if !strings.Contains(r.Reason, "--exact") {
-				t.Errorf("%s: %s", test.name, r.Reason)
+				t.Errorf("%s: got %s", test.name, r.Reason)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func TestRoundedListIsRefused(t *testing.T) {
 	}
 	result, _, err := dryRun(t, risk.KindAccount, false, list.String())
 	if err == nil || !strings.Contains(err.Error(), "20 of its first 20 long numbers") || result.Read != 0 {
-		t.Errorf("%+v, %v", result, err)
+		t.Errorf("got %+v, %v", result, err)
 	}
 	if result, _, err := dryRun(t, risk.KindAccount, true, list.String()); err != nil || result.Accepted != 20 {
 		t.Errorf("with --exact: %+v, %v", result, err)

@@ -96,7 +96,7 @@ func TestReplaceRulesKeepsNewerRuleSet(t *testing.T) {
 		}
 		err := c.ReplaceRules(t.Context(), author, 3, 1)
 		if err == nil || !strings.Contains(err.Error(), "rule set 2 was put in force in place of 1 meanwhile") {
-			t.Errorf("%s: %v", when, err)
+			t.Errorf("%s: got %v", when, err)
 		}
 		if sets, err := c.RuleSets(t.Context()); err != nil || sets.Active != 2 {
 			t.Errorf("%s: rule set %d is in force (%v), want 2", when, sets.GetActive(), err)

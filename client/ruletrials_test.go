@@ -22,8 +22,8 @@ func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 		ownError error
 		want     string
 	}{
-		"the own node runs out of time": {status.Error(codes.DeadlineExceeded, "context deadline exceeded"), "did not answer in time"},
-		"the own node is going down":    {status.Error(codes.Unavailable, "going down"), "cannot answer: going down"},
+		"our node runs out of time": {status.Error(codes.DeadlineExceeded, "context deadline exceeded"), "did not answer in time"},
+		"our node is going down":    {status.Error(codes.Unavailable, "going down"), "cannot answer: going down"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPKI(t)
@@ -39,7 +39,7 @@ func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := caller.TryRules(t.Context(), &apiv1.TryRulesRequest{}); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%v, want %q", err, c.want)
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
 	}

@@ -26,7 +26,7 @@ func TestSealingKeyIsAddedToProfile(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			out, err := withSealingKey([]byte(c.before), "b.seal")
 			if string(out) != c.after || (err == nil) != (c.after != "") {
-				t.Errorf("%q, %v; want %q", out, err, c.after)
+				t.Errorf("got %q, %v; want %q", out, err, c.after)
 			}
 			if err != nil && !strings.Contains(err.Error(), "add the file to sealing_keys yourself") {
 				t.Errorf("the error %v does not say what to do", err)
@@ -51,11 +51,11 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 	}
 	next, _, err := p.AddSealingKey(file, set.Public)
 	if err != nil || next != filepath.Join(dir, "acme-2.seal") || len(p.SealingKeys) != 2 || p.SealingKeys[0] != next {
-		t.Errorf("%s, %v, %v", next, p.SealingKeys, err)
+		t.Errorf("got %s, %v, %v", next, p.SealingKeys, err)
 	}
 	text, _ := os.ReadFile(file)
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o640 || string(text) != "endpoint: a:1\nsealing_keys: ['acme-2.seal', 'acme.seal']\n" {
-		t.Errorf("%q %v %v", text, info, err)
+		t.Errorf("got %q %v %v", text, info, err)
 	}
 	if err := os.WriteFile(file, []byte("{endpoint: a:1}"), 0o600); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestReceiptIsParsedInAnyGrouping(t *testing.T) {
 	digits, id := NewReceipt()
 	for _, text := range []string{digits, ReceiptText(digits), " " + strings.ToUpper(ReceiptText(digits)) + "\n", strings.ReplaceAll(ReceiptText(digits), "-", " ")} {
 		if found, err := ParseReceipt(text); err != nil || found != id {
-			t.Errorf("%q: %v, %v", text, found, err)
+			t.Errorf("%q: got %v, %v", text, found, err)
 		}
 	}
 	for _, text := range []string{"", "12", digits + "0", strings.Repeat("g", 32)} {

@@ -79,11 +79,11 @@ func TestSearchTextHasPossibleMeanings(t *testing.T) {
 func TestEachLineIsSearchedSeparately(t *testing.T) {
 	list, err := client.ParseSearch("\r\n T-1 \r\n\n'T-2\nT-1.\n")
 	if err != nil || len(list) != 2 || list[0].Order != "T-1" || list[1].Order != "T-2" {
-		t.Errorf("%v (%v)", list, err)
+		t.Errorf("got %v (%v)", list, err)
 	}
 	for text, want := range map[string]string{" \n\u200b": "q: is empty", "4.2E+27": "rounded by a spreadsheet", strings.Join(strings.Split("abcdefghijk", ""), "\n"): "more than 10 lines"} {
 		if _, err := client.ParseSearch(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %s", text, err, want)
+			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestReceiptIsRecognisedInAnyForm(t *testing.T) {
 	id, err := client.ParseReceipt("0193f0e2a1b2deadbeef000000000007")
 	for _, text := range []string{"0193F0E2-A1B2DEAD-BEEF0000-00000007", "０193f0e2 a1b2dead beef0000 00000007."} {
 		if list, searchErr := client.ParseSearch(text); err != nil || searchErr != nil || list[0].Complaint != id.String() || list[0].ID != "0193f0e2a1b2deadbeef000000000007" {
-			t.Errorf("%s: %+v (%v, %v)", text, list, err, searchErr)
+			t.Errorf("%s: got %+v (%v, %v)", text, list, err, searchErr)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 	for _, c := range []struct {
 		name, file     string
 		isOneOfSeveral bool
-		want           string // "rail channel scene country currency count amount", or an error
+		want           string // output of readSettled, or a prefix of it
 	}{
 		{name: "a file with only times and amounts", file: "time,amount\n" + at + ",100", want: "other  domestic  CNY 1 100"},
 		{name: "different countries of wallet and merchant", file: "time,amount,payer_country,country\n" + at + ",100,th,CN", want: "cross_border  inbound TH CNY 1 100"},
@@ -66,7 +66,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			got := readSettled(c.file, c.isOneOfSeveral)
 			if !strings.HasPrefix(got, c.want) {
-				t.Errorf("%q, want %q", got, c.want)
+				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}

@@ -16,7 +16,7 @@ func TestUnitBelowPaymentsMustMatchGivenUnit(t *testing.T) {
 		}
 		s := &client.Settled{Amounts: givenUnit, Rail: "unionpay", Reject: func(int, error) {}}
 		if err := s.Take(rows); (err != nil) != isError {
-			t.Errorf("%s: %v", givenUnit, err)
+			t.Errorf("%s: got %v", givenUnit, err)
 		}
 	}
 }

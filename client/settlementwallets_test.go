@@ -67,7 +67,7 @@ func TestWalletsOfASettlementFileGetTheirNames(t *testing.T) {
 		list := namer.Rename(s.Book.Days()[0].Figures)
 		for want := range strings.SplitSeq(c.want, ", ") {
 			if got := describeFigures(list); !strings.Contains(got, want) || len(got) != len(c.want) {
-				t.Errorf("%s: %s, want %s", c.name, got, c.want)
+				t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 			}
 		}
 		if warning := namer.Warning(); !strings.Contains(warning, c.warning) || (warning == "") != (c.warning == "") {
@@ -113,7 +113,7 @@ func TestFileOfEarlierTotalsIsRead(t *testing.T) {
 			got += fmt.Sprint(f.Rail, " ", f.Channel, " ", f.Count, " ", f.Amount)
 		}
 		if !strings.Contains(got, c.want) || len(list) > 0 && got != c.want {
-			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
 }

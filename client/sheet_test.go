@@ -43,7 +43,7 @@ func TestWorkbookIsReadLikeTable(t *testing.T) {
 	got, form := readCells(t, text, listOptions)
 	want := []map[string]string{{"phone": "13800138000", "note": "骗子 甲", "expires": "2026-03-01"}, {"phone": "13900139000", "expires": "2026-03-01"}}
 	if !sameCells(got, want) {
-		t.Errorf("%v", got)
+		t.Errorf("got %v", got)
 	}
 	if form != `the sheet "名单" of a workbook, csv, header in line 3` {
 		t.Error(form)
@@ -62,7 +62,7 @@ func TestInvalidWorkbookIsRefused(t *testing.T) {
 	} {
 		_, err := client.NewRowReader(strings.NewReader(c.text), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

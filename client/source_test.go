@@ -41,7 +41,7 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 func TestSourceOfIgnoresDigits(t *testing.T) {
 	for path, want := range map[string]string{"/lists/fraud-2026-12-22.csv": "fraud", "Fraud_20261223 (1).xlsx": "fraud", "名单１２.xlsx": "名单", "20261222": ""} {
 		if got := client.SourceOf(path); got != want {
-			t.Errorf("%s: %q", path, got)
+			t.Errorf("%s: got %q", path, got)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestUnitIsReadFromTitleOfAmounts(t *testing.T) {
 	for title, want := range map[string]bool{"金额(元)": true, "交易金额（元）": true, "金额(分)": false, "amount": false} {
 		rows, err := client.NewRowReader(strings.NewReader("ip,"+title+"\n"), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
 		if err != nil || rows.InYuan() != want || !slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
-			t.Errorf("%s: %v, %v", title, rows, err)
+			t.Errorf("%s: got %v, %v", title, rows, err)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestRiskCodeIsParsedByName(t *testing.T) {
 	for name, want := range map[string]uint16{"套现": 2, "2": 2, "02": 2, "虚假申请": 1, "套现、套积分": 2} {
 		r := client.NewReport(0, time.Now())
 		if err := r.Set("code", name); err != nil || r.Item.Code != want {
-			t.Errorf("%s: %d, %v", name, r.Item.Code, err)
+			t.Errorf("%s: got %d, %v", name, r.Item.Code, err)
 		}
 	}
 	r := client.NewReport(0, time.Now())

@@ -52,7 +52,7 @@ func TestPlanCountsChangesOfUndo(t *testing.T) {
 			unaffected[c.unaffected] = 1
 		}
 		if plan.NewListings.Total() != c.ends || plan.RevisedListings.Total() != c.restores || plan.LiftedListings.Total() != c.returns || plan.AlreadyUndone != c.done || !maps.Equal(plan.UnchangedByReason, unaffected) {
-			t.Errorf("%s: %+v", name, plan)
+			t.Errorf("%s: got %+v", name, plan)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func TestPlanCountsCaseOnce(t *testing.T) {
 	first.CaseId, second.CaseId = "51.0", "51.0"
 	plan, err := client.PlanOf(client.UndoRange{From: 51, To: 52}, &apiv1.ListChangesResponse{Leaf: 51, Changes: []*apiv1.ListingChange{first, second}})
 	if err != nil || plan.NewListings.Total() != 1 || plan.Changes() != 1 {
-		t.Errorf("%+v, %v", plan, err)
+		t.Errorf("got %+v, %v", plan, err)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestOpenRangeEndsWithLastChange(t *testing.T) {
 	} {
 		plan, err := client.PlanOf(c.r, parts...)
 		if err != nil || plan.From != c.from || plan.To != c.to || plan.UnchangedByReason["source"] != 3 {
-			t.Errorf("%s: %+v, %v", name, plan, err)
+			t.Errorf("%s: got %+v, %v", name, plan, err)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func TestImportResultHasUndoRange(t *testing.T) {
 	source := newSource(t, network, risk.KindDevice)
 	firstImport := source.importList("a\nb\n")
 	if got := firstImport.UndoCommand(); firstImport.err != nil || got != "risknet list undo 1-2" {
-		t.Errorf("%q, %v", got, firstImport.err)
+		t.Errorf("got %q, %v", got, firstImport.err)
 	}
 	if secondImport := source.importList("a\nb\n"); secondImport.err != nil || secondImport.UndoCommand() != "" {
 		t.Errorf("an import that changes nothing has the undo command %q, %v", secondImport.UndoCommand(), secondImport.err)
@@ -211,7 +211,7 @@ func TestUndoSurvivesLostNode(t *testing.T) {
 	}
 	u := client.UndoRun{To: network.author()}
 	if result, err := u.Undo(t.Context(), plan, false); err != nil || !isLost || result.Ended != 2 {
-		t.Errorf("%+v, %v", result, err)
+		t.Errorf("got %+v, %v", result, err)
 	}
 }
 

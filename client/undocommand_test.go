@@ -8,6 +8,6 @@ func TestUndoCommandHasLeavesOfImport(t *testing.T) {
 		r.addLeaf(leaf)
 	}
 	if got, want := UndoCommand(r.From, r.Size), "risknet list undo 51-57"; got != want {
-		t.Errorf("%q, want %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

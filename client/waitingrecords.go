@@ -99,7 +99,7 @@ func (w *waitingRecords) visit(isWanted func(index int) bool, fn func(Row, []cas
 	return nil
 }
 
-// decodeParts returns the key, the item and the body of each identifier. The bodies have new salts.
+// decodeParts rebuilds the record's items and bodies, with fresh salts.
 func (r *waitingRecord) decodeParts() ([]casePart, error) {
 	decoded, err := risk.DecodeComparison(r.Parts)
 	if err != nil {

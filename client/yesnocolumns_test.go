@@ -14,7 +14,7 @@ func TestRowWithAnswerNoIsNotListed(t *testing.T) {
 	} {
 		table := "商户编号," + title + "\n0102/1," + cells[0] + "\n0102/2," + cells[1] + "\n"
 		if got := readList(table, csvOptions(t)); got != "merchant=0102/1" {
-			t.Errorf("%s: %s", title, got)
+			t.Errorf("%s: got %s", title, got)
 		}
 	}
 	if got := readList("商户编号,是否境外\n0102/1,否\n", csvOptions(t)); got != "merchant=0102/1" {
@@ -31,7 +31,7 @@ func TestYesAndNoAreReadAsResults(t *testing.T) {
 	} {
 		o := csvOptions(t)
 		if got := rowsAsText(client.NewRowReader(strings.NewReader(table), client.OutcomeRows(o))); got != want {
-			t.Errorf("%s: %s, want %s", table, got, want)
+			t.Errorf("%s: got %s, want %s", table, got, want)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func TestUsedZoneIsReported(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := r.AssumedZone(); (got != nil) != isUsed {
-			t.Errorf("%q: %v", text, got)
+			t.Errorf("%q: got %v", text, got)
 		}
 	}
 }

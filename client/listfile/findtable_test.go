@@ -33,7 +33,7 @@ func TestHeaderIsFound(t *testing.T) {
 		r, err := NewRowReader(strings.NewReader(c.text), RowOptions{Format: FormatCSV, Fields: c.fields, Repeat: strings.Contains(c.fields[1], ".")})
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: got %v", name, err)
 			}
 			continue
 		}
@@ -55,7 +55,7 @@ func TestUnitAboveTableIsUsed(t *testing.T) {
 	} {
 		r, err := openTable(above+"\nip,金额\n203.0.113.7,5\n", RowOptions{})
 		if err != nil || r.InYuan() != isInYuan {
-			t.Errorf("%s: %v, %v", above, r, err)
+			t.Errorf("%s: got %v, %v", above, r, err)
 		}
 	}
 	if r, err := openTable("单位：元\nip,金额(分)\n203.0.113.7,5\n", RowOptions{}); err != nil || r.InYuan() {

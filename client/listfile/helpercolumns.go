@@ -156,8 +156,8 @@ func (r *RowReader) keepHelpers(helpers []helperColumn) {
 	}
 }
 
-// fillRow fills the cells of a row from the fields of its record, and applies the helper columns.
-// It returns false if the row must not be listed.
+// fillRow fills a row's cells from cellAt and applies the helper columns. It returns false if a
+// status column says to skip the row.
 func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	row.Cells = make([]string, len(r.columnIndexes))
 	for i, col := range r.columnIndexes {

@@ -33,7 +33,7 @@ func TestUnitAndZoneAreReadFromJSONKeys(t *testing.T) {
 				t.Errorf("first line: %s %s", got, row.Fault)
 			}
 			if row, _ = rows.Next(); !strings.Contains(row.Fault+strings.Join(row.Cells, " "), want) {
-				t.Errorf("%s: %s %s, want %s", line, row.Fault, row.Cells, want)
+				t.Errorf("%s: got %s %s, want %s", line, row.Fault, row.Cells, want)
 			}
 		}
 		lines := strings.Repeat(`{"amount":"100","time":"2026-12-20 02:00:00"}`+"\n", 60) + `{"amount":"100","time":"2026-12-20 02:00:00","时区":"UTC"}`

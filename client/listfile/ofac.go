@@ -134,7 +134,8 @@ func (r *sdnReader) lacksAliases(number string) bool {
 	return isKnown && !r.hasAliases
 }
 
-// addIdentifiers adds the identifiers of a record, and returns the kind of its names.
+// addIdentifiers adds the identifiers of a record. It returns KindPerson or KindCompany, or 0 for a
+// ship or aircraft.
 func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.Kind {
 	kind := risk.KindCompany
 	items := strings.Split(remarks, "; ")
@@ -161,7 +162,7 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 	return kind
 }
 
-// trimRemark removes the point after a remark and the word alt. before it.
+// trimRemark removes a trailing full stop and a leading "alt.".
 func trimRemark(item string) string {
 	item = strings.TrimSuffix(strings.TrimSpace(item), ".")
 	if rest, found := strings.CutPrefix(strings.ToLower(item), "alt. "); found {
@@ -170,7 +171,7 @@ func trimRemark(item string) string {
 	return item
 }
 
-// putFirstNameFirst changes a name such as LAST, First to First LAST.
+// putFirstNameFirst turns "LAST, First" into "First LAST".
 func putFirstNameFirst(name string) string {
 	if last, first, found := strings.Cut(name, ", "); found {
 		return first + " " + last

@@ -75,7 +75,7 @@ func (r *RowReader) nextParty() (Row, error) {
 		if err != nil {
 			return Row{Line: p.line}, err
 		}
-		if r.onlyKind != 0 { // identifiers without a kind are kept to report their fault
+		if r.onlyKind != 0 { // keep kind 0, so that its error is reported
 			p.ids = slices.DeleteFunc(p.ids, func(id identifier) bool { return id.kind != 0 && id.kind != r.onlyKind })
 		}
 		for i := range p.ids {

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// register is a register of persons or companies, or a type of document.
+// register is an official register or a document type, such as a passport.
 type register struct {
 	word    string // substring that identifies it in a description
 	name    string // name of the register in listed identifiers

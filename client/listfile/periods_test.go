@@ -24,7 +24,7 @@ func TestPeriodsAreParsed(t *testing.T) {
 	}
 	for text, cure := range map[string]string{"1m": "write 1mo or 1min", "12M": "write 12mo or 12min", "30m": "write 30mo or 30min"} {
 		if _, isPeriod, err := ParsePeriod(text, now); !isPeriod || err == nil || !strings.Contains(err.Error(), cure) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got %v", text, err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestBestRankedColumnIsUsed(t *testing.T) {
 	for _, header := range []string{"ip,说明,备注,描述", "描述,ip,备注,说明"} {
 		r, err := openTable(header+"\n", RowOptions{Rank: rank})
 		if err != nil || !r.hasField("note") || len(r.Outranked) != 2 || len(r.Unused) != 0 {
-			t.Errorf("%s: %+v, %v", header, r, err)
+			t.Errorf("%s: got %+v, %v", header, r, err)
 			continue
 		}
 		for _, c := range r.Columns {

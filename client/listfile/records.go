@@ -17,7 +17,7 @@ func (r *RowReader) nextCSV() (Row, error) {
 	}
 }
 
-// readRecord returns the next row. The result isListed is false if the row must not be listed.
+// readRecord returns the next row. isListed is false if a status column says to skip it.
 func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
 	rec, err := r.nextNonEmpty()
 	row = newRow(rec.line, rec.text, rec.fault)

@@ -27,7 +27,7 @@ func TestRemarksBelowTableAreIgnored(t *testing.T) {
 			"a remark in the first of three cells": "序号,设备号,备注\n1,AbCd-99101,群控\n2,AbCd-99102,群控\n" + remark + ",,\n",
 		} {
 			if rows := readAll(t, strings.NewReader(text), deviceOptions); len(rows) != 2 || !strings.HasPrefix(rows[1], "AbCd-99102") {
-				t.Errorf("%s, %s: %q", remark, name, rows)
+				t.Errorf("%s, %s: got %q", remark, name, rows)
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func TestRemarksBelowTableAreIgnored(t *testing.T) {
 		"a data row after empty rows":             "设备号,备注\nAbCd-1,x\n,\n\n,\nAbCd-2,y\n",
 	} {
 		if rows := readAll(t, strings.NewReader(text), deviceOptions); len(rows) != 2 || !strings.HasPrefix(rows[1], "AbCd-2") {
-			t.Errorf("%s: %q", name, rows)
+			t.Errorf("%s: got %q", name, rows)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestDeviceNamesAreNotRemarks(t *testing.T) {
 func TestSecondTableIsRefused(t *testing.T) {
 	rows := readAll(t, strings.NewReader("设备号,备注\nAbCd-1,x\n\n手机号,备注\n13800138000,y\n设备号,备注\nAbCd-2,z\n"), deviceOptions)
 	if len(rows) != 4 || rows[0] != "AbCd-1|x" || !strings.Contains(rows[1], "begins in line 4") || !strings.Contains(rows[2], "begins in line 4") || rows[3] != "AbCd-2|z" {
-		t.Errorf("%q", rows)
+		t.Errorf("got %q", rows)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestRemarksInListsAndJSONAreIgnored(t *testing.T) {
 			rows[i] = strings.Trim(rows[i], "|")
 		}
 		if !slices.Equal(rows, []string{"AbCd-1", "Note12-88213"}) {
-			t.Errorf("%s: %q", name, rows)
+			t.Errorf("%s: got %q", name, rows)
 		}
 	}
 }

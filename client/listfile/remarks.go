@@ -85,8 +85,8 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 	return isChinese && !isIdentifierTitle(parts[1]) && !strings.ContainsAny(parts[2], "0123456789")
 }
 
-// isRemarkLine reports whether a line of a list without columns is a remark or a sum. If it is, the line is counted
-// as left out.
+// isRemarkLine reports whether a line of a plain list is a remark or a total, and counts it as
+// skipped if so.
 func (r *RowReader) isRemarkLine(cells []string) bool {
 	var filledCells []string
 	for _, cell := range cells {

@@ -15,7 +15,7 @@ import (
 // Format is the format of an input file.
 type Format string
 
-// The formats. All are UTF-8 text, with or without a byte order mark.
+// The supported formats.
 const (
 	// FormatValues has one identifier per line. Lines starting with # are comments.
 	FormatValues Format = "values"
@@ -61,7 +61,7 @@ type Column struct {
 	Field string
 }
 
-// ParseColumn reads a column that a user has written as NAME=FIELD.
+// ParseColumn parses a mapping of the form NAME=FIELD.
 func ParseColumn(text string) (Column, error) {
 	i := strings.LastIndexByte(text, '=')
 	if i < 1 || i == len(text)-1 {
@@ -139,8 +139,8 @@ type RowReader struct {
 // RowOptions describes the records of a file.
 type RowOptions struct {
 	Format Format
-	// Columns are the columns of a CSV or NDJSON file that are used. If Columns is empty, the
-	// reader finds the columns by their titles.
+	// Columns maps CSV columns or NDJSON keys to fields explicitly. Other columns are mapped by
+	// their titles.
 	Columns []Column
 	// Fields are the names of the fields to which a column can be mapped.
 	Fields []string
@@ -287,8 +287,8 @@ const (
 	aheadBytes = 4 << 20
 )
 
-// Ahead returns the first rows without consuming them: [RowReader.Next] returns them again. It must
-// be called before the first call of Next, and returns the same rows each time.
+// Ahead peeks at the first rows; [RowReader.Next] still returns them. Call it before the first
+// Next. Repeated calls return the same rows.
 func (r *RowReader) Ahead() (rows []Row) {
 	if len(r.firstRows) > 0 {
 		for _, buffered := range r.firstRows {
@@ -321,8 +321,8 @@ type rowOrError struct {
 	err error
 }
 
-// Next returns the next row, and io.EOF after the last row. Any other error applies to the whole
-// file. If only one record is invalid, its row has a Fault.
+// Next returns the next row, or io.EOF at the end. Any other error is fatal for the file. An
+// invalid record is returned as a row with Fault set.
 func (r *RowReader) Next() (Row, error) {
 	if len(r.firstRows) == 0 {
 		row, err := r.next()

@@ -50,8 +50,7 @@ func (b *workbook) rows(s *sheet) (*sheetRows, error) {
 	return &sheetRows{book: b, xml: newXMLReader(in), merged: ranges, hidden: hidden, width: maxColumns}, nil
 }
 
-// firstTexts returns the first rows of a sheet as text. The text of a merged range appears only in
-// the first row of the range.
+// firstTexts returns the first rows of a sheet as CSV lines, without expanding merged cells.
 func (b *workbook) firstTexts(s *sheet) (lines []string, err error) {
 	in, err := b.open(s.part, maxSheetBytes)
 	if err != nil {
@@ -243,7 +242,7 @@ func (b *workbook) cellText(text, kind, style string) (string, error) {
 	return text, nil
 }
 
-// copyMerged copies the texts of merged ranges into a row that the ranges include.
+// copyMerged fills in the cells of a row that are covered by merged ranges.
 func (s *sheetRows) copyMerged(l *line) {
 	for len(s.merged) > 0 && s.merged[0].top <= l.number {
 		m := s.merged[0]

@@ -143,8 +143,8 @@ func parseSheetTime(days float64, zone *time.Location) Span {
 	return spanWithoutZone(time.Date(day.Year(), day.Month(), day.Day(), 0, 0, seconds, 0, zone))
 }
 
-// parseDayAndMonth reads 31/01/2026 and 01/31/2026. It returns an error if either number may be the
-// month, and the zero time for other forms.
+// parseDayAndMonth parses dates such as 31/01/2026 and 01/31/2026. It returns an error if the order
+// is ambiguous, and the zero time if text has another format.
 func parseDayAndMonth(text string) (time.Time, error) {
 	for _, separator := range []string{"/", "."} {
 		asDayMonth, dayMonthErr := time.Parse("2"+separator+"1"+separator+"2006", text)

@@ -30,14 +30,14 @@ func TestUnitIsFoundAnywhereInTable(t *testing.T) {
 	for text, want := range unitTables {
 		r, err := openTable(text, RowOptions{Fields: []string{"ip", "amount", "currency", "note"}})
 		if err != nil {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got %v", text, err)
 			continue
 		}
 		if got := r.Columns[1].Name; got != want || r.InYuan() != strings.Contains(want, "元") {
 			t.Errorf("%q: %s, in yuan %v", text, got, r.InYuan())
 		}
 		if row, err := r.Next(); err != nil || row.Fault != "" || row.Cells[1] != "5" {
-			t.Errorf("%q: %+v, %v", text, row, err)
+			t.Errorf("%q: got %+v, %v", text, row, err)
 		}
 	}
 }
@@ -47,12 +47,12 @@ func TestContradictingUnitsAreRefused(t *testing.T) {
 		"单位：分\nip,金额\n203.0.113.7,5\n注：金额单位为元\n", "单位：元\nip,金额,单位\n203.0.113.7,5,分\n", "ip,金额\n203.0.113.7,5\n注：金额单位为万元\n", "单位：角\nip,金额\n203.0.113.7,5\n",
 	} {
 		if r, err := openTable(text, RowOptions{}); err == nil {
-			t.Errorf("%q: %v", text, r.Columns)
+			t.Errorf("%q: got %v", text, r.Columns)
 		}
 	}
 	rows := readAll(t, strings.NewReader("ip,金额,单位\n203.0.113.7,5,元\n203.0.113.8,5,分\n203.0.113.9,5,万元\n"), RowOptions{Format: FormatCSV, Fields: []string{"ip", "amount"}})
 	if len(rows) != 3 || rows[0] != "203.0.113.7|5" || !strings.Contains(rows[1], "is in 分") || !strings.Contains(rows[2], "is in 万元") {
-		t.Errorf("%q", rows)
+		t.Errorf("got %q", rows)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestUnitAfterReadAmountsIsAnError(t *testing.T) {
 			_, err = r.Next()
 		}
 		if errors.Is(err, ErrContradictingUnits) != isError {
-			t.Errorf("%q: %v", assumedUnit, err)
+			t.Errorf("%q: got %v", assumedUnit, err)
 		}
 	}
 }

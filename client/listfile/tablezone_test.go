@@ -28,7 +28,7 @@ func TestTimeZoneOfTableIsUsed(t *testing.T) {
 		r, err := openTable(table+"\n", RowOptions{Fields: []string{"ip", "time"}})
 		if err != nil {
 			if want != "refused" {
-				t.Errorf("%q: %v", table, err)
+				t.Errorf("%q: got %v", table, err)
 			}
 			continue
 		}

@@ -9,7 +9,7 @@ func TestUnitAfterSlashInTitleIsRecognised(t *testing.T) {
 	for title, isInYuan := range map[string]bool{"金额/元": true, "交易金额/分": false} {
 		rows, err := NewRowReader(strings.NewReader("card,"+title+"\n4111111111111111,60000\n"), RowOptions{Format: FormatCSV, Fields: []string{"card", "amount"}, Repeat: true})
 		if err != nil || !rows.hasField("amount") || rows.InYuan() != isInYuan {
-			t.Errorf("%s: %v", title, err)
+			t.Errorf("%s: got %v", title, err)
 		}
 	}
 }

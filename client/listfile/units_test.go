@@ -22,12 +22,12 @@ func TestAmountsInMultiplesOfTheCurrencyAreRefused(t *testing.T) {
 		o := RowOptions{Columns: []Column{{Name: title, Field: "amount"}}}
 		_, err := openTable("ip,\""+title+"\"\n203.0.113.7,5\n", o)
 		if err == nil || !strings.Contains(err.Error(), "in units of "+unit+"; write out each amount") {
-			t.Errorf("%s: %v", title, err)
+			t.Errorf("%s: got %v", title, err)
 		}
 	}
 	for _, title := range []string{"金额", "金额(元)", "金额（分）", "Amount (CNY)", "amount", "万事达卡金额", "百货金额", "m", "Amount paid by market", "Bank amount"} {
 		if _, err := openTable("ip,"+title+"\n203.0.113.7,5\n", RowOptions{Columns: []Column{{Name: title, Field: "amount"}}}); err != nil {
-			t.Errorf("%s: %v", title, err)
+			t.Errorf("%s: got %v", title, err)
 		}
 	}
 }
@@ -39,7 +39,7 @@ func TestMultipleAboveHeaderIsRefused(t *testing.T) {
 	} {
 		_, err := openTable(above+"\nip,金额\n203.0.113.7,5\n", RowOptions{})
 		if (err != nil) != wantErr {
-			t.Errorf("%s: %v", above, err)
+			t.Errorf("%s: got %v", above, err)
 		}
 	}
 	if _, err := openTable("单位：万元\nip,金额(元)\n203.0.113.7,5\n", RowOptions{}); err != nil {

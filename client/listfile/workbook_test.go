@@ -168,7 +168,7 @@ func TestMergedCellsFillEachRow(t *testing.T) {
 	got := readAll(t, bytes.NewReader(book.pack(t)), RowOptions{Format: FormatCSV, Fields: []string{"ip", "note", "amount", "level"}})
 	want := []string{"套现|192.0.2.1|10|", "套现|192.0.2.2|20|", "! amount: the cells C5:C6", "! amount: the cells C5:C6", "! level: the cells C7:D7 are merged over several columns"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
-		t.Errorf("%q", got)
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -199,7 +199,7 @@ func TestHugeCellIsRefusedEarly(t *testing.T) {
 			}
 		})
 		if !errors.Is(err, errBigBook) && !errors.Is(err, errLongCell) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v", name, err)
 		}
 		if used > 32<<20 {
 			t.Errorf("%s: %d MiB were allocated for a file of %d KiB", name, used>>20, len(packed)>>10)
