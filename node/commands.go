@@ -182,6 +182,7 @@ func (r *replication) holdsKey(p *risk.OpenEpoch) error {
 
 // propose lets this node's raft order the command. It works only on the leader.
 func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised func(note []byte)) (*apiv1.Receipt, error) {
+	r.importPace.wait(ctx, r.now, signed, min(maxImportDelay, r.cfg.Limits.SubmitWait/4))
 	if r.clockSetBack.Swap(false) {
 		r.raft.ForgetStamps()
 	}

@@ -43,7 +43,7 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 		}
 	}
 	// Ask a majority now, because the last contact with a majority can be some seconds old.
-	_, _, err := s.replication.readIndex(ctx)
+	_, _, err := s.replication.readIndex(ctx, 0)
 	// If two networks run under the same name, their nodes are not ready, although each network has a majority. For
 	// Witness, they still count as ready.
 	hasTwoNetworks := errors.Is(loadError(&s.replication.recovery.otherLeader), errTwoNetworks)

@@ -31,6 +31,14 @@ func (marks *pendingMarks) add(m commitMark) {
 	*marks = append(*marks, m)
 }
 
+// lag returns the age of the oldest mark, or zero if there is none.
+func (marks pendingMarks) lag(now time.Time) time.Duration {
+	if len(marks) == 0 {
+		return 0
+	}
+	return max(0, now.Sub(marks[0].at))
+}
+
 // reach removes the marks up to an index, and returns the time of the newest of them. It returns false if there is none.
 func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 	for len(*marks) > 0 && (*marks)[0].index <= index {
@@ -68,7 +76,7 @@ func (r *replication) followLeader(ctx context.Context, reached onReached) {
 	var pending pendingMarks
 	for {
 		pause := r.cfg.Stale.AskEvery
-		if mark, isValid := r.askCommitMark(ctx); !isValid {
+		if mark, isValid := r.askCommitMark(ctx, pending.lag(r.now())); !isValid {
 			pending = nil
 		} else if pending.add(mark); r.awaitMarks(ctx, &pending, reached) {
 			pause = 0 // awaitMarks has waited
@@ -108,9 +116,9 @@ func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
 // askCommitMark asks the leader for the index that a majority has committed. IsValid is false if there is no answer, or
 // if this node must not rely on it. For example, entries that are applied here were committed. So a leader that has
 // committed less has another history.
-func (r *replication) askCommitMark(ctx context.Context) (mark commitMark, isValid bool) {
+func (r *replication) askCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
 	asked, applied := r.now(), r.store.Position().Index
-	index, common, err := r.readIndex(ctx)
+	index, common, err := r.readIndex(ctx, lag)
 	isValid = err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
 		(common.at.IsZero() || r.clocks.compareWithLeader(common, asked, r.now()))
 	return commitMark{asked, index}, isValid && r.checkpoints.diverged.Load() == nil

@@ -39,7 +39,7 @@ type followedLeader struct {
 // confirmed it.
 func (r *replication) confirmedLeader(ctx context.Context) (followedLeader, bool) {
 	stats := r.raft.Stats()
-	_, _, err := r.readIndex(ctx)
+	_, _, err := r.readIndex(ctx, 0)
 	return followedLeader{stats.LeaderID, stats.Term}, err == nil && stats.LeaderID != ""
 }
 

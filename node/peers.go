@@ -173,13 +173,14 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 		caller := callerOf(ctx)
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
+	s.replication.importPace.recordLag(s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
 	common := s.replication.clocks.commonTime()
 	return &apiv1.ReadIndexResponse{Index: index, TimeMs: common.at.UnixMilli(), Clocks: uint32(common.clocks)}, nil
 }
 
 // readIndex returns the index that a majority has committed, and the nodes' common time. The time is zero
-// if the leader's version does not compare clocks.
-func (r *replication) readIndex(ctx context.Context) (index uint64, common commonTime, err error) {
+// if the leader's version does not compare clocks. It also reports this node's lag to the leader; see importPace.
+func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, common commonTime, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	index, err = r.raft.ReadIndex(ctx)
@@ -190,7 +191,7 @@ func (r *replication) readIndex(ctx context.Context) (index uint64, common commo
 	if err != nil {
 		return 0, common, err
 	}
-	resp, err := peer.ReadIndex(ctx, &apiv1.ReadIndexRequest{TimeMs: r.now().UnixMilli()})
+	resp, err := peer.ReadIndex(ctx, &apiv1.ReadIndexRequest{TimeMs: r.now().UnixMilli(), LagMs: uint32(min(lag, time.Hour).Milliseconds())})
 	if resp.GetTimeMs() != 0 {
 		common = commonTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
 	}

@@ -17,6 +17,7 @@ import (
 //   - raftpeer.go, copies.go, twice.go: verify that each server id is used by the right node, and only once
 //   - commands.go, peers.go: propose a command if this node is the leader, or forward the command to the leader
 //   - promise.go, resubmit.go: propose a promised command again if it was removed from the log
+//   - importpace.go: delays imports while a follower lags
 //   - clocks.go: compares the voters' clocks
 //   - otherleader.go: finds out whether other nodes follow another leader
 type replication struct {
@@ -35,6 +36,7 @@ type replication struct {
 	clocks     *clocks
 	copies     copies
 	learned    learned
+	importPace importPace
 	lastAlarms alarms.LastAlarms
 
 	clockSetBack atomic.Bool   // the next command can get an earlier time

@@ -4914,7 +4914,10 @@ type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The clock of the node that asks, milliseconds since the Unix epoch; zero if it
 	// does not say.
-	TimeMs        int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// For how many milliseconds the node has known of committed entries that it has not
+	// applied yet. The leader delays imports while a node lags.
+	LagMs         uint32 `protobuf:"varint,60,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4952,6 +4955,13 @@ func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
 func (x *ReadIndexRequest) GetTimeMs() int64 {
 	if x != nil {
 		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *ReadIndexRequest) GetLagMs() uint32 {
+	if x != nil {
+		return x.LagMs
 	}
 	return 0
 }
@@ -6236,9 +6246,10 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x10reporter_missing\x18\x1f \x01(\bR\x0freporterMissing\x12\x16\n" +
 	"\x06alarms\x18< \x03(\tR\x06alarms\x12\x1e\n" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01B\v\n" +
-	"\t_in_force\"+\n" +
+	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
-	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\"Z\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
+	"\x06lag_ms\x18< \x01(\rR\x05lagMs\"Z\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +

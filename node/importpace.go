@@ -1,0 +1,83 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// minLagToPause is the lag of a follower from which the leader delays imports.
+	minLagToPause = 400 * time.Millisecond
+	// pausePerReport is how long one report of such a lag delays imports. By default, a follower
+	// reports its lag every 250 ms, so the pause lasts until the follower has caught up.
+	pausePerReport = 350 * time.Millisecond
+	// maxImportDelay limits the delay of one command. An importer sends eight commands of 512
+	// reports at a time, so even a node that lies cannot slow it below 4,000 reports a second.
+	maxImportDelay = time.Second
+	// minImportReports is the number of reports from which a command counts as part of an import.
+	minImportReports = 64
+)
+
+// importPace lets the leader delay imports while a follower lags behind. Raft waits only for a
+// majority, so a busy node would fall further and further behind, until its answers are stale.
+// Single reports, lifts, undos and all other commands are never delayed.
+type importPace struct {
+	pausedUntil atomic.Int64 // Unix nanoseconds
+}
+
+// recordLag records how long a follower has been waiting to apply committed entries. It ignores a
+// lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
+func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
+	if minLagToPause <= lag && lag <= maxLag {
+		p.pausedUntil.Store(now.Add(pausePerReport).UnixNano())
+	}
+}
+
+// wait returns at once, unless a follower lags and the command is part of an import. In that case,
+// it waits until the follower has caught up, or for maxDelay.
+func (p *importPace) wait(ctx context.Context, now func() time.Time, signed *risk.Signed, maxDelay time.Duration) {
+	if p.remainingPause(now()) <= 0 || !isImportCommand(signed) {
+		return
+	}
+	for maxDelay > 0 {
+		pause := min(p.remainingPause(now()), maxDelay)
+		if pause <= 0 || !env.Pause(ctx, pause) {
+			return
+		}
+		maxDelay -= pause
+	}
+}
+
+// remainingPause returns zero or less if imports are not paused.
+func (p *importPace) remainingPause(now time.Time) time.Duration {
+	remaining := time.Duration(p.pausedUntil.Load() - now.UnixNano())
+	if remaining > pausePerReport {
+		return 0 // the clock was set back
+	}
+	return remaining
+}
+
+// isImportCommand reports whether a command makes many reports, or extends listings.
+func isImportCommand(signed *risk.Signed) bool {
+	command, err := risk.DecodeCommand(signed.Header)
+	if err != nil {
+		return false
+	}
+	switch command.Params.(type) {
+	case *risk.Extend:
+		return true
+	case *risk.Listings:
+		reports := 0
+		for i := range command.Items {
+			if op := command.Items[i].Op; op == risk.ItemPublish || op == risk.ItemAlso {
+				reports++
+			}
+		}
+		return reports >= minImportReports
+	}
+	return false
+}
