@@ -11,8 +11,7 @@ import (
 
 // The first body of a listing is stored with its record, under the record's key, if it is short, as
 // most are. A separate key for it was a third of what an import still writes. It also cost a check
-// a second look-up. The place of a body makes no difference to replicated data: in an image, each
-// body has its own key.
+// a second look-up. The place of a body makes no difference to replicated data.
 //
 //	u16 record | record | salt | body, or nothing where the body stands elsewhere
 

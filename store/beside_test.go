@@ -89,12 +89,12 @@ func TestBodyIsFoundInEachPlace(t *testing.T) {
 		}
 		verifyAll(t, s)
 		imaged := openImageOf(t, t.TempDir(), s)
-		if beside, apart := countBodies(t, imaged); beside != 0 || apart != step.beside+step.apart {
+		if beside, apart := countBodies(t, imaged); beside != step.beside || apart != step.apart {
 			t.Errorf("%s: the image has %d bodies beside their records and %d apart", step.what, beside, apart)
 		}
 		verifyAll(t, imaged)
 		if readImageParts(t, imageOf(t, s)) != readImageParts(t, imageOf(t, imaged)) {
-			t.Errorf("%s: where bodies stand changes the image", step.what)
+			t.Errorf("%s: the image of the restored state differs from the first image", step.what)
 		}
 		mustClose(t, imaged)
 	}

@@ -131,7 +131,7 @@ func findPart(t *testing.T, image, key []byte) (from, to int) {
 // The digest in the last leaf covers neither links nor bodies. So this digest alone would accept an
 // image that lacks one of them, and checks would miss a listed subject.
 func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
-	log := newTestLog()
+	log := newTestLogOf(7) // each body is a part of its own
 	rules := risk.NewBody([]byte("rules"))
 	log.propose(log.hub, &risk.PublishRules{Hash: sha(rules.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: rules.Commit()}}, []risk.Body{rules})
 	log.publish(log.acquirer, "", 1, 2, 3)

@@ -26,7 +26,9 @@ import (
 //
 // A part is u8 kind | u32 key | u32 value. The kind is the first byte of the
 // key. The parts are records, links, and the bodies that the records need. They are
-// sorted by their keys.
+// sorted by their keys. Up to format 5 of the state, each body is a part of its own. From format 6
+// on, the part of a listing is its stored value, which usually includes the body; see beside.go. So
+// the sender reads each listing only once, and the receiver writes a third fewer keys.
 const imageMagic = "risknet image 1\n"
 
 const imagesDir = "images"
@@ -117,6 +119,9 @@ func (w *imageWriter) part(key, value []byte) {
 // installed.
 var imageOrder = slices.Sorted(slices.Values(append([]byte{prefixBody, prefixLink}, tables...)))
 
+// imageHasStoredListings reports whether an image of this state has listings as they are stored.
+func (m *meta) imageHasStoredListings() bool { return m.format >= metaFormat8 }
+
 func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
 	w := newImageWriter(f)
 	defer w.close()
@@ -125,12 +130,17 @@ func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
 	}
 	put := func(key, value []byte) error { w.part(key, value); return w.err }
 	part := func(item *badger.Item) error { return eachRecord(item, put) }
+	storedPart := func(item *badger.Item) error {
+		return item.Value(func(value []byte) error { return put(item.Key(), value) })
+	}
 	for _, prefix := range imageOrder {
 		var err error
-		switch prefix {
-		case prefixLink:
+		switch {
+		case prefix == prefixLink:
 			err = walkLinks(txn, part)
-		case prefixBody:
+		case m.imageHasStoredListings():
+			err = walk(txn, []byte{prefix}, storedPart) // the receiver counts these
+		case prefix == prefixBody:
 			err = walkBodies(txn, put)
 		default:
 			err = walk(txn, []byte{prefix}, part) // the receiver counts these

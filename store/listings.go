@@ -103,10 +103,11 @@ func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error 
 // body returns the body of a listing, and verifies that it belongs to the record.
 func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err error) {
 	var raw []byte
+	if beside != nil && l.Rev != l.ID {
+		return body, fmt.Errorf("listing %s was revised, but is stored with its first body", l.ID)
+	}
 	if beside != nil {
 		s.beside++
-	}
-	if l.Rev == l.ID && beside != nil {
 		raw = beside
 	} else if l.Rev == l.ID {
 		raw, err = s.bodies.get(bodyKey(l.ID))

@@ -26,6 +26,8 @@ type loader struct {
 	to     *sst.Writer
 	joined []byte // reused buffer for a listing
 
+	hasStoredListings bool // see meta.imageHasStoredListings
+
 	extra []pair // derived data that is not written yet, in key order
 
 	ctx     context.Context
@@ -51,7 +53,7 @@ const (
 // load writes the parts of an image and the derived data into a directory that badger can open.
 // After an error, the directory is useless.
 func load(dir string, o badger.Options, r *imageReader, head *imageHead) error {
-	l := &loader{to: sst.NewWriter(dir, o, head.meta.version())}
+	l := &loader{to: sst.NewWriter(dir, o, head.meta.version()), hasStoredListings: head.meta.imageHasStoredListings()}
 	if err := l.all(r, head); err != nil {
 		return errors.Join(err, l.to.Close())
 	}
@@ -106,8 +108,15 @@ func (l *loader) parts(r *imageReader) error {
 
 func (l *loader) part(key, value []byte) error {
 	l.counts[key[0]]++
+	record := value
+	if key[0] == risk.TableListings {
+		var err error
+		if record, value, err = l.readListing(value); err != nil {
+			return err
+		}
+	}
 	if key[0] != prefixLink && key[0] != prefixBody {
-		l.batch = append(l.batch, pair{key, value})
+		l.batch = append(l.batch, pair{key, record})
 		l.bytes += len(key) + len(value)
 	}
 	if len(l.batch) == loadedBatch || l.bytes >= loadedBatchBytes {
@@ -118,11 +127,24 @@ func (l *loader) part(key, value []byte) error {
 	if err := l.follow(key); err != nil {
 		return err
 	}
-	if key[0] == risk.TableListings {
-		l.joined = appendRecord(l.joined[:0], value) // its body has its own key in an image
-		value = l.joined
-	}
 	return l.to.Add(key, value)
+}
+
+// readListing returns the record in the part of a listing, and the value to store. The value is
+// valid until the next call. If the part includes the body, readListing counts the body.
+func (l *loader) readListing(part []byte) (record, value []byte, err error) {
+	if !l.hasStoredListings {
+		l.joined = appendRecord(l.joined[:0], part)
+		return part, l.joined, nil
+	}
+	record, body, err := splitListing(part)
+	if err != nil || len(body) > len(risk.Body{}.Salt)+besideBytes {
+		return nil, nil, badImage("a listing of %d bytes is cut short, or its body is too long", len(part))
+	}
+	if body != nil {
+		l.counts[prefixBody]++
+	}
+	return record, part, nil
 }
 
 // hand passes a batch to the workers.

@@ -85,7 +85,7 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 		"the body before a revision is there":  {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), names: "body 3.0"},
 		"why it was lifted is lost":            {lost: bodyKey(listingAt(5, 0)), names: "body 5.0"},
 		"a body beside its record is lost":     {put: risk.ListingRecordKey(again), value: joinListing(recordAlone(t, log, again), nil), names: "body 6.0"},
-		"a body stands beside a revision":      {put: risk.ListingRecordKey(first), value: joinListing(recordAlone(t, log, first), make([]byte, 40)), names: "8 bodies for 7"},
+		"a body stands beside a revision":      {put: risk.ListingRecordKey(first), value: joinListing(recordAlone(t, log, first), make([]byte, 40)), names: "stored with its first body"},
 		"a link leads to an older listing":     {put: log.linkOf(1), value: old.AppendTo(nil), names: "listing 6.0"},
 		"a link is of another subject":         {lost: log.linkOf(1), put: log.linkOf(9), value: again.AppendTo(nil), names: "listing 6.0"},
 		"a link of a listing that stands":      {lost: log.linkOf(2), put: log.linkOf(9), value: sound.AppendTo(nil), names: "listing 3.2"},
