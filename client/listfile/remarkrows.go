@@ -31,6 +31,8 @@ type remarkFinder struct {
 	isAfterSumTitles bool
 	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
+	// lastValueLabel is the text before the colon in the last line that isValueWithColons accepted.
+	lastValueLabel string
 }
 
 type rowKind uint8

@@ -88,6 +88,9 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 // isRemarkLine reports whether a line of a plain list is a remark or a total, and counts it as
 // skipped if so.
 func (r *RowReader) isRemarkLine(cells []string) bool {
+	if len(cells) == 1 && r.remarks.isValueWithColons(cells[0]) {
+		return false
+	}
 	var filledCells []string
 	for _, cell := range cells {
 		if isValue(cell) {
@@ -101,5 +104,22 @@ func (r *RowReader) isRemarkLine(cells []string) bool {
 		return false
 	}
 	r.countLeftOut()
+	return true
+}
+
+// isValueWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". The
+// regular expressions for remarks give the same result, but take a third of an import's CPU time.
+func (f *remarkFinder) isValueWithColons(cell string) bool {
+	label, _, hasColon := strings.Cut(cell, ":")
+	if !hasColon || strings.ContainsAny(cell, quoteCutset) || !isValue(strings.ReplaceAll(cell, ":", "")) {
+		return false
+	}
+	if label == f.lastValueLabel || strings.ContainsAny(label, "0123456789") {
+		return true
+	}
+	if remarkLabel.MatchString(label) || sumWord.MatchString(label) {
+		return false
+	}
+	f.lastValueLabel = strings.Clone(label)
 	return true
 }

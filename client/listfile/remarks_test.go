@@ -1,0 +1,31 @@
+package listfile
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+)
+
+func TestQuickTestForValuesAcceptsNoRemark(t *testing.T) {
+	parts := []string{":", ":", ":", "1", "2026", "key", "Total", "sum", "count", "date", "note", "version", "page", "end", "db8",
+		"=", "-", "--", "*", "(", ")", "#", "'", " ", ".", ",", "/", "注", "："}
+	random := rand.New(rand.NewPCG(1, 2))
+	var finder remarkFinder
+	accepted := 0
+	for range 50_000 {
+		var cell strings.Builder
+		for range 2 + random.IntN(4) {
+			cell.WriteString(parts[random.IntN(len(parts))])
+		}
+		if !finder.isValueWithColons(cell.String()) {
+			continue
+		}
+		accepted++
+		if row := []string{normaliseRemark(cell.String())}; isRemarkRow(row, func(string) bool { return false }) || isSumRow(row) {
+			t.Fatalf("%q is a remark, but the quick test takes it for a value", cell.String())
+		}
+	}
+	if accepted < 500 || !finder.isValueWithColons("wallet:4711") || !finder.isValueWithColons("2001:db8::1") {
+		t.Errorf("the quick test accepted %d texts, and must accept both examples", accepted)
+	}
+}
