@@ -8,6 +8,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +32,7 @@ const (
 // bytes.
 func NewPayers(slots int) *Payers {
 	buckets := (min(max(slots, 1), maxSlots) + bucketSize - 1) / bucketSize
-	return &Payers{fingerprints: make([]uint32, buckets*bucketSize)}
+	return &Payers{fingerprints: hugepages.Make[uint32](buckets * bucketSize)}
 }
 
 // KeyOf returns the table key for a token, the keyed hash of a payer's or payee's identifier. The
@@ -180,7 +181,9 @@ func ReadPayers(r io.Reader) (*Payers, error) {
 	if binary.LittleEndian.Uint32(header) != sum.Sum32() {
 		return nil, errors.New("the table of known payers is damaged: its checksum is wrong")
 	}
-	return &Payers{fingerprints: fingerprints}, nil
+	table := NewPayers(len(fingerprints))
+	copy(table.fingerprints, fingerprints)
+	return table, nil
 }
 
 func readFull(r io.Reader, buf []byte) error {

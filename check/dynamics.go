@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -91,7 +92,7 @@ func NewDynamics(subjects int) *Dynamics { return NewDynamicsFor(subjects, 0) }
 // its subjects that are counted. Zero means 32 places for each subject.
 func NewDynamicsFor(subjects, payments int) *Dynamics {
 	sets := max(1, (subjects+slotsPerSet-1)/slotsPerSet)
-	return &Dynamics{slots: make([]slot, sets*slotsPerSet), sets: uint64(sets), payments: newPayments(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
+	return &Dynamics{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPayments(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
 }
 
 // Lost returns the number of payments that were not counted, because other checks were using the

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -156,7 +157,7 @@ func (d *Dynamics) HabitsIn(bytes uint64) int {
 }
 
 func (t *habitTable) newSets(count int) *habitSets {
-	s := &habitSets{sets: make([]habitSet, max(1, count))}
+	s := &habitSets{sets: hugepages.Make[habitSet](max(1, count))}
 	if t.tracked {
 		s.changed = newMarks(len(s.sets) * habitsPerSet)
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -72,7 +73,7 @@ const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tick
 
 func newPayments(count int) paymentTable {
 	sets := (count + placesPerSet - 1) / placesPerSet
-	return paymentTable{entries: make([]uint64, sets*placesPerSet), sets: uint64(sets)}
+	return paymentTable{entries: hugepages.Make[uint64](sets * placesPerSet), sets: uint64(sets)}
 }
 
 func (p *paymentTable) setOf(hash uint64) []uint64 {

@@ -28,11 +28,15 @@ import (
 // keep others out; see identity.Listener.
 const apiHandshake = 20 * time.Second
 
+// minCallWorkers is the number of goroutines that wait for calls. If all of them are busy, gRPC starts a goroutine for
+// the call, and its stack must grow several times. With 50 callers, that took a tenth of the node's CPU time.
+const minCallWorkers = 64
+
 // newServer returns the gRPC server, with all limits that gRPC leaves open.
 func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	server := grpc.NewServer(append(checks.ServerOptions(),
 		grpc.Creds(&callerCredentials{credentials.NewTLS(n.creds.ServerTLS(atAPI)), n.creds}),
-		grpc.NumStreamWorkers(uint32(runtime.GOMAXPROCS(0))), // their stacks have grown already
+		grpc.NumStreamWorkers(uint32(max(minCallWorkers, runtime.GOMAXPROCS(0)))),
 		grpc.StaticStreamWindowSize(apiv1.RequestWindow), grpc.StaticConnWindowSize(apiv1.ConnWindow),
 		grpc.MaxConcurrentStreams(n.cfg.Limits.Streams),
 		grpc.MaxRecvMsgSize(n.cfg.Limits.Message),

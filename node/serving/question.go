@@ -151,6 +151,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	var unread string
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
+	data = q.readShortTokens(data)
 	f := fieldReader{message: "Subject", rest: data}
 	for f.next() {
 		switch f.number {
@@ -266,6 +267,23 @@ func (q *decodedRequest) readToken(data []byte) error {
 	}
 	asked.Scope = risk.Scope{Family: risk.Family(scope[0]), Length: uint8(scope[1])}
 	return q.addToken(asked, token)
+}
+
+// readShortTokens reads the tokens at the start of data, as long as they have the form that readShortToken
+// reads. It returns the rest of data, which the caller must read field by field.
+func (q *decodedRequest) readShortTokens(data []byte) []byte {
+	const tokensTag = 4<<3 | byte(protowire.BytesType)
+	for len(data) > 2 && data[0] == tokensTag && data[1] < 0x80 && int(data[1]) <= len(data)-2 && len(q.tokens) < risk.MaxAsked {
+		end, last := 2+int(data[1]), len(q.tokens)
+		q.tokens = append(q.tokens, risk.Asked{})
+		token, ok := readShortToken(data[2:end], &q.tokens[last])
+		if !ok {
+			q.tokens = q.tokens[:last]
+			break
+		}
+		q.tokens[last].Token, data = risk.Token(token), data[end:]
+	}
+	return data
 }
 
 // readShortToken reads a token in the form that most clients write: first the kind and the scope, which

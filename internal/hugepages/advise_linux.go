@@ -1,0 +1,8 @@
+package hugepages
+
+import "syscall"
+
+// advise asks the kernel to use huge pages for some memory.
+func advise(memory []byte) {
+	_ = syscall.Madvise(memory, syscall.MADV_HUGEPAGE) // if it refuses, ordinary pages work too
+}
