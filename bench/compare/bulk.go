@@ -48,7 +48,7 @@ func millionTrials(o options) []trial {
 		t, err := n.takeIn(ctx, o.million)
 		return figures{"import-1m": theirs.Load}, figures{"import-1m": t.seconds, "import-1m-anon": t.anon}, err
 	}}
-	return []trial{imports, joinTrial(&network{size: 3, environment: cuts}, o.million,
+	return []trial{imports, floorTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.million,
 		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.million), peer: onlyBadger, unit: "s", most: 6},
 		row{name: "image-1m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})}
 }

@@ -106,12 +106,18 @@ func (n *network) start(ctx context.Context, p *program) (err error) {
 	if err != nil {
 		return err
 	}
-	version, err := n.client.PublishRules(ctx, author, client.BenchRules(n.rules))
-	if err != nil {
-		return err
+	// On the first day of a rule set, a node also counts payments for the set before it. With a set of one rule
+	// in between, the rows measure the benchmark's rules, and not the starter rules as well.
+	for _, rules := range []int{1, n.rules} {
+		version, err := n.client.PublishRules(ctx, author, client.BenchRules(rules))
+		if err != nil {
+			return err
+		}
+		if _, err := client.ActivateRules(ctx, author, version); err != nil {
+			return err
+		}
 	}
-	_, err = client.ActivateRules(ctx, author, version)
-	return err
+	return nil
 }
 
 // load reads what is there, which a start or a newcomer has changed.

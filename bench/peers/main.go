@@ -4,8 +4,10 @@
 //
 //	go run -C bench/peers . [-goes 5] [-for 300ms] [-listings 10000000]
 //	go run -C bench/peers . -badger 1000000
+//	go run -C bench/peers . -floor 1000000
 //
-// The second measures what badger alone takes for so many entries.
+// The second measures what badger alone takes for so many entries. The third measures what it
+// takes to store so many listings for three nodes.
 //
 // It prints one line of JSON for each row. Ours is the whole check each time: the
 // filter over all listings for six subjects, the rules, the verdict. Theirs is the
@@ -36,7 +38,15 @@ func main() {
 	flag.DurationVar(&o.each, "for", 300*time.Millisecond, "how long one measurement takes")
 	flag.IntVar(&o.listings, "listings", 10_000_000, "listings in the filter")
 	entries := flag.Int("badger", 0, "measure badger alone, with so many entries, and nothing else")
+	floor := flag.Int("floor", 0, "measure three badgers that store so many listings each, and nothing else")
 	flag.Parse()
+	if *floor > 0 {
+		if err := measureImportFloor(*floor); err != nil {
+			fmt.Fprintln(os.Stderr, "peers: floor:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	if *entries > 0 {
 		if err := badgerAlone(*entries); err != nil {
 			fmt.Fprintln(os.Stderr, "peers: badger:", err)

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"strconv"
+)
+
+// floorTrial measures a lower bound for the row import-1m: three badgers store records with the
+// sizes of listings, and nothing else runs.
+func floorTrial(o options) trial {
+	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
+	return trial{rows: []row{
+		{name: twoRecords, what: "three badgers alone store the two records of each of these listings", peer: onlyBadger, unit: "s"},
+		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: onlyBadger, unit: "s"},
+	}, measure: func(ctx context.Context) (figures, figures, error) {
+		peer, err := badgerAlone(ctx, o.million)
+		if err != nil {
+			return nil, nil, err
+		}
+		out, err := peers(ctx, "-floor", strconv.Itoa(o.million))
+		if err != nil {
+			return nil, nil, err
+		}
+		var floor struct {
+			TwoRecords float64 `json:"two_records_s"`
+			OneRecord  float64 `json:"one_record_s"`
+		}
+		err = json.Unmarshal(out, &floor)
+		return figures{twoRecords: peer.Load, oneRecord: peer.Load}, figures{twoRecords: floor.TwoRecords, oneRecord: floor.OneRecord}, err
+	}}
+}
