@@ -12,47 +12,46 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// faultLog logs which other servers cannot be reached, and which of them refuse this server's
-// messages. Raft repeats a failed call several times a second, and logs each attempt. faultLog logs
-// a line when a fault begins, further lines at growing intervals while it lasts, and a line when it
-// has ended.
+// faultLog logs failed calls to other servers without flooding the log. Raft retries a failed call
+// several times a second and logs every attempt. Instead, faultLog logs one line when a fault
+// begins, reminders at growing intervals, and one line when the fault ends.
 type faultLog struct {
 	mu    sync.Mutex
 	byKey map[faultKey]*callFault
 }
 
-// faultKey names a server and the kind of call that fails.
+// faultKey identifies a server and the kind of call that fails.
 type faultKey struct {
 	server string
 	kind   callKind
 }
 
-// callKind is a kind of call. Each kind has faults of its own, because one can fail while others
-// succeed. For example, a server whose disk is full answers heartbeats and refuses entries.
+// callKind is a type of Raft RPC. Faults are tracked per kind, because one kind can fail while
+// others succeed. For example, a server with a full disk answers heartbeats but refuses entries.
 type callKind string
 
 const (
-	anyCall       callKind = "" // faults of all kinds: no connection, or a refused certificate
+	anyCall       callKind = "" // affects every kind: no connection, or a bad certificate
 	heartbeatCall callKind = "heartbeats"
 	entriesCall   callKind = "entries"
 	voteCall      callKind = "votes"
 	snapshotCall  callKind = "snapshots"
 )
 
-// callFault is the record of a fault at one server: its failures, and the last log line about it.
+// callFault is the state of one fault at one server.
 type callFault struct {
-	since         time.Time // the first failure
+	since         time.Time // time of the first failure
 	count         int       // failures since the last log line
-	lastUntrusted time.Time // the last time that a certificate was refused
-	lastMessage   string    // the last message; empty if no fault was logged
+	lastUntrusted time.Time // time of the last certificate error
+	lastMessage   string    // empty if the fault has not been logged
 	pacing        pacing
 }
 
-// loggedError marks an error that faultLog has logged already. Raft then logs its own line about
-// the error only at level debug.
+// loggedError marks an error that faultLog has already handled. Raft's log line for a loggedError
+// is demoted to debug level.
 type loggedError struct{ error }
 
-// Unwrap lets [errors.Is] find the error inside.
+// Unwrap returns the underlying error.
 func (f loggedError) Unwrap() error { return f.error }
 
 const (
@@ -61,19 +60,20 @@ const (
 	msgRefused     = "another node refuses messages of this one: correct the cause that the error names"
 )
 
-// A log line has at most 300 bytes, even as JSON, so that people can read it. The message, the
-// address and the error together have at most maxTextBytes. The error is shortened to fit, but not
-// to less than minErrorText. At level debug, raft logs the whole error.
+// These limits keep a log line within 300 bytes, even as JSON. The error is truncated so that the
+// message, address and error fit in maxTextBytes, but never to less than minErrorText. Raft logs
+// the full error at debug level.
 const (
 	maxTextBytes = 165
 	minErrorText = 40
 )
 
-// record records the result of a call. It returns the error of the call, marked as logged.
+// record notes the result of a call. If the call failed, record returns err wrapped in a
+// loggedError.
 func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, address raft.ServerAddress, err error) error {
 	if err == nil {
-		f.end(log, faultKey{string(id), anyCall}, address)
-		f.end(log, faultKey{string(id), kind}, address)
+		f.recordSuccess(log, faultKey{string(id), anyCall}, address)
+		f.recordSuccess(log, faultKey{string(id), kind}, address)
 		return nil
 	}
 	if errors.Is(err, raft.ErrTransportShutdown) || errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
@@ -83,30 +83,30 @@ func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, addr
 	if message != msgRefused {
 		kind = anyCall
 	} else {
-		f.end(log, faultKey{string(id), anyCall}, address) // the server has answered
+		f.recordSuccess(log, faultKey{string(id), anyCall}, address) // the server is reachable
 	}
-	f.begin(log, faultKey{string(id), kind}, address, message, err)
+	f.recordFailure(log, faultKey{string(id), kind}, address, message, err)
 	return loggedError{err}
 }
 
-// messageFor returns the log message for the error of a call. If a server is down, each attempt to
-// reach it can fail with another error. All of these errors get the same message, so that they
-// count as one fault.
+// messageFor returns the log message for a failed call. A server that is down can cause a different
+// error on each attempt. These errors all map to one message, so that they count as a single fault.
 func messageFor(err error) string {
-	var network net.Error
-	var certificate *tls.CertificateVerificationError
+	var netErr net.Error
+	var certErr *tls.CertificateVerificationError
 	text := err.Error()
 	switch {
-	case errors.As(err, &certificate), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), strings.HasPrefix(text, "certificate: "):
+	case errors.As(err, &certErr), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), strings.HasPrefix(text, "certificate: "):
 		return msgUntrusted
-	case errors.As(err, &network), errors.Is(err, errCut), isClosed([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+	case errors.As(err, &netErr), errors.Is(err, errCut), isClosed([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return msgUnreachable
 	}
 	return msgRefused
 }
 
-// begin logs a fault, if its message is new or was not logged for some time.
-func (f *faultLog) begin(log *raftLogger, key faultKey, address raft.ServerAddress, message string, err error) {
+// recordFailure counts a failed call. It logs the failure if the message is new or a reminder is
+// due.
+func (f *faultLog) recordFailure(log *raftLogger, key faultKey, address raft.ServerAddress, message string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	fault := f.byKey[key]
@@ -126,7 +126,7 @@ func (f *faultLog) begin(log *raftLogger, key faultKey, address raft.ServerAddre
 	case message == msgUntrusted:
 		fault.lastUntrusted = now
 	case now.Sub(fault.lastUntrusted) < time.Minute:
-		message = msgUntrusted // the connection often fails before its reason arrives
+		message = msgUntrusted // a certificate error often looks like a reset
 	}
 	if !fault.pacing.allow(now, fault.lastMessage != message) {
 		return
@@ -139,8 +139,8 @@ func (f *faultLog) begin(log *raftLogger, key faultKey, address raft.ServerAddre
 	fault.lastMessage, fault.count = message, 0
 }
 
-// end logs that a fault has ended, if its beginning was logged.
-func (f *faultLog) end(log *raftLogger, key faultKey, address raft.ServerAddress) {
+// recordSuccess ends the fault for key, if any. It logs the recovery only if the fault was logged.
+func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.ServerAddress) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	fault := f.byKey[key]
@@ -153,7 +153,7 @@ func (f *faultLog) end(log *raftLogger, key faultKey, address raft.ServerAddress
 	}
 	now := time.Now()
 	if !fault.pacing.allow(now, true) {
-		return // an outage may follow soon; a later success logs the end
+		return // rate limited; a later success logs the recovery
 	}
 	message := "another node can be reached again"
 	if key.kind != anyCall {

@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// testLog is a log whose lines a test can count.
+// testLog captures log output.
 type testLog struct {
 	bytes.Buffer
 	*raftLogger
@@ -31,7 +31,8 @@ func newTestLog() *testLog {
 	return l
 }
 
-// lines returns the lines since the last call, and fails the test if there are more than limit.
+// lines returns the lines logged since the last call, and fails the test if there are more than
+// limit.
 func (l *testLog) lines(t *testing.T, limit int) []string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSuffix(l.String(), "\n"), "\n")
@@ -40,7 +41,7 @@ func (l *testLog) lines(t *testing.T, limit int) []string {
 	}
 	l.Reset()
 	if len(lines) > limit {
-		t.Errorf("%d lines, want %d at most, such as\n%s", len(lines), limit, strings.Join(lines[:min(20, len(lines))], "\n"))
+		t.Errorf("got %d lines, want at most %d:\n%s", len(lines), limit, strings.Join(lines[:min(20, len(lines))], "\n"))
 	}
 	for _, line := range lines {
 		if len(line) > 300 {
@@ -50,12 +51,12 @@ func (l *testLog) lines(t *testing.T, limit int) []string {
 	return lines
 }
 
-// simulateCalls calls another server as raft does: entries and heartbeats in turn, three times a
-// second. Like raft, it logs each call that fails.
-func (l *testLog) simulateCalls(d time.Duration, answer func(i int) error) {
+// simulateCalls imitates raft for the duration d. It alternates between entries and heartbeats,
+// about three calls a second, and logs each failure. Call number i returns result(i).
+func (l *testLog) simulateCalls(d time.Duration, result func(i int) error) {
 	for i := range int(d / (300 * time.Millisecond)) {
 		kind := []callKind{entriesCall, heartbeatCall}[i%2]
-		if err := l.faults.record(l.raftLogger, kind, "n3", "n3.payments.example:7001", answer(i)); err != nil {
+		if err := l.faults.record(l.raftLogger, kind, "n3", "n3.payments.example:7001", result(i)); err != nil {
 			l.Error("failed to heartbeat to", "peer", "127.0.0.1:7001", "backoff time", 300*time.Millisecond, "error", err)
 		}
 		time.Sleep(300 * time.Millisecond)
@@ -66,7 +67,7 @@ var unreachableErrors = []error{io.EOF, os.ErrDeadlineExceeded,
 	&net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)},
 	fmt.Errorf("read: %w", os.NewSyscallError("read", syscall.ECONNRESET))}
 
-// Without [faultLog], one node that was down caused 225 lines a minute at the leader.
+// Without [faultLog], one unreachable node made the leader log 225 lines a minute.
 func TestNodeThatIsDownCausesFewLogLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLog()
@@ -75,10 +76,10 @@ func TestNodeThatIsDownCausesFewLogLines(t *testing.T) {
 		l.simulateCalls(time.Hour, func(i int) error { return unreachableErrors[i%len(unreachableErrors)] })
 		lines := l.lines(t, 10)
 		if len(lines) < 3 || !strings.Contains(lines[0], "check that it runs") || strings.Contains(lines[0], `"failures":`) || !strings.Contains(lines[1], `"failures":`) {
-			t.Errorf("the log has\n%s", strings.Join(lines, "\n"))
+			t.Errorf("unexpected log:\n%s", strings.Join(lines, "\n"))
 		}
 
-		// Another fault replaces the first one.
+		// The fault changes to a certificate error.
 		l.simulateCalls(time.Minute, func(i int) error {
 			if i%3 > 0 {
 				return unreachableErrors[3]
@@ -86,15 +87,15 @@ func TestNodeThatIsDownCausesFewLogLines(t *testing.T) {
 			return &tls.CertificateVerificationError{Err: errors.New("x509: certificate has expired or is not yet valid: current time 2026-12-23T10:00:00Z is after 2026-12-22T10:00:00Z, and " + strings.Repeat("so on ", 100))}
 		})
 		if lines := l.lines(t, 1); len(lines) != 1 || !strings.Contains(lines[0], "x509: certificate has e") || !strings.Contains(lines[0], "see docs/operations.md#certificates") {
-			t.Errorf("after a refused certificate, the log has %q", lines)
+			t.Errorf("after a refused certificate, got log lines %q", lines)
 		}
 
-		// The server can be reached again. It answers heartbeats, but refuses entries.
+		// The server is reachable again. It answers heartbeats but refuses entries.
 		errDiskFull := errors.New("append: the disk of this node is nearly full")
 		l.simulateCalls(time.Minute, func(i int) error { return map[bool]error{true: errDiskFull}[i%2 == 0] })
 		lines = l.lines(t, 2)
 		if len(lines) != 2 || !strings.Contains(lines[0], "can be reached again") || !strings.Contains(lines[1], "nearly full") {
-			t.Errorf("after a full disk, the log has %q", lines)
+			t.Errorf("after a full disk, got log lines %q", lines)
 		}
 	})
 }
@@ -108,15 +109,15 @@ func TestEachOutageIsLogged(t *testing.T) {
 			l.simulateCalls(20*time.Minute, func(int) error { return nil })
 			lines := l.lines(t, 7)
 			if len(lines) < 2 || !strings.Contains(lines[0], "cannot be reached") || !strings.Contains(lines[len(lines)-1], "can be reached again") || !strings.Contains(lines[len(lines)-1], `"after":"20m0s"`) {
-				t.Errorf("the log has\n%s", strings.Join(lines, "\n"))
+				t.Errorf("unexpected log:\n%s", strings.Join(lines, "\n"))
 			}
 		}
-		// The fault begins and ends again and again.
+		// The connection flaps.
 		l.simulateCalls(time.Hour, func(i int) error { return map[bool]error{true: unreachableErrors[1]}[i/10%2 == 0] })
 		l.lines(t, 30)
 		l.simulateCalls(20*time.Minute, func(int) error { return nil })
 		if lines := l.lines(t, 1); len(lines) > 0 && !strings.Contains(lines[0], "can be reached again") {
-			t.Errorf("at the end the log has %q", lines)
+			t.Errorf("at the end got log lines %q", lines)
 		}
 		if l.faults.byKey[faultKey{"n3", anyCall}].lastMessage != "" {
 			t.Error("the fault has ended, and is still marked as logged")
@@ -144,7 +145,7 @@ func TestRepeatedElectionsCauseFewLogLines(t *testing.T) {
 		l.Error("failed to append to logs", "error", syscall.ENOSPC)
 		l.Error("failed to append to logs", "error", syscall.EIO)
 		if lines := l.lines(t, 2); len(lines) != 2 {
-			t.Errorf("after two other faults, the log has %q", lines)
+			t.Errorf("after two other faults, got log lines %q", lines)
 		}
 	})
 }

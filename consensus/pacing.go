@@ -9,29 +9,28 @@ import (
 )
 
 const (
-	// After a log line, the same message is not logged for firstPause. Each further pause is twice
-	// as long as the one before, up to longestPause.
+	// A message is not repeated within firstPause. The pause then doubles with each repetition, up
+	// to longestPause.
 	firstPause   = time.Minute
 	longestPause = time.Hour
-	// At most maxBurst lines are logged in quick succession. After that, one line is allowed in
-	// each refillInterval.
+	// Up to maxBurst lines may be logged in quick succession. After that, one line is allowed per
+	// refillInterval.
 	maxBurst       = 10
 	refillInterval = 5 * time.Minute
 )
 
-// pacing limits how often one message is logged. A new message is logged at once. If it is
-// repeated, it is logged again after one minute, two more minutes, four more, and so on up to an
-// hour. If a fault ends and begins again and again, its lines are new each time, and maxBurst
-// limits them.
+// pacing limits how often one message is logged. A new message is logged immediately, and
+// repetitions are logged with exponential backoff. A flapping fault produces a new message every
+// time, so a token bucket of size maxBurst limits all lines as well.
 type pacing struct {
-	nextRepeat  time.Time     // a repeated line is logged again from this time on
-	pause       time.Duration // the present pause
-	usedBurst   float64       // part of maxBurst that was in use at the time usedBurstAt
+	nextRepeat  time.Time     // earliest time to log a repetition
+	pause       time.Duration // current backoff
+	usedBurst   float64       // tokens in use as of usedBurstAt
 	usedBurstAt time.Time
 }
 
-// allow reports whether a line may be logged now, and counts the line if it may. isNew is false if
-// the line repeats the last one.
+// allow reports whether a line may be logged now, and if so, consumes a token. isNew is false if
+// the line repeats the previous line.
 func (p *pacing) allow(now time.Time, isNew bool) bool {
 	if !isNew && now.Before(p.nextRepeat) {
 		return false
@@ -64,18 +63,18 @@ type repeatedLine struct {
 }
 
 const (
-	// maxNewLines is how many times a line counts as new. It is more than one, because a start has
-	// several elections.
+	// maxNewLines is the number of times a line is logged before backoff begins. It is more than
+	// one because a normal startup takes several elections.
 	maxNewLines = 3
-	// quietPeriod is the time without a line after which the line counts as new again.
+	// A line counts as new again if it has not occurred for quietPeriod.
 	quietPeriod = 10 * time.Minute
-	// maxRepeated is the largest number of different lines in the filter.
+	// maxRepeated is the maximum number of distinct lines that the filter tracks.
 	maxRepeated = 500
 )
 
-// allow reports whether a line may be logged now. skipped is the number of equal lines that were
-// suppressed since the last one. Two lines are equal if they differ only in digits, such as those
-// of a term or a port.
+// allow reports whether a line may be logged now. If so, skipped is the number of equal lines
+// suppressed since the line was last logged. The comparison ignores digits, so terms and ports do
+// not matter.
 func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int) {
 	var text strings.Builder
 	text.WriteString(msg)
@@ -88,7 +87,7 @@ func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int)
 		}
 		return c
 	}, text.String())
-	at := time.Now()
+	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	line := r.byText[key]
@@ -99,11 +98,11 @@ func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int)
 		line = &repeatedLine{}
 		r.byText[key] = line
 	}
-	if at.Sub(line.last) > quietPeriod {
+	if now.Sub(line.last) > quietPeriod {
 		line.remainingNew = maxNewLines
 	}
-	line.last = at
-	if !line.pacing.allow(at, line.remainingNew > 0) {
+	line.last = now
+	if !line.pacing.allow(now, line.remainingNew > 0) {
 		line.skipped++
 		return false, 0
 	}

@@ -29,7 +29,7 @@ func TestRestartedServerGetsEntriesAtOnce(t *testing.T) {
 	}
 }
 
-// While entries wait for a server that never comes back, the leader must still be able to stop.
+// The leader must be able to stop while it is blocked sending entries to a dead server.
 func TestLeaderStopsWhileEntriesWaitForALostServer(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)

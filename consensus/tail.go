@@ -12,11 +12,14 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// The library raft-wal defines the files of the log. Each file begins with a header, and then has
-// appends, each of which was one write. An append has a frame for each entry, and at its end a
-// commit frame with the CRC-32C of the write. If the append fills the file, it also has an index
-// with the offsets of all entries, before the commit frame. A frame has its type, three reserved
-// bytes, a length (in a commit frame: the CRC-32C) and the payload, padded to eight bytes.
+// The log's file format is defined by raft-wal. A file consists of a header followed by appends. An
+// append is the result of a single write. It contains one frame per entry and ends with a commit
+// frame, which holds the CRC-32C of the write. The append that fills the file also contains an
+// index frame, just before the commit frame. The index lists the offsets of all entries in the
+// file.
+//
+// A frame consists of a type byte, three reserved bytes, a length, and the payload padded to a
+// multiple of eight bytes. A commit frame stores the CRC-32C in place of the length.
 const (
 	fileHeadSize  = 32
 	frameHeadSize = 8
@@ -27,20 +30,19 @@ const (
 
 // segmentScan describes the complete appends of one file. See scanSegment.
 type segmentScan struct {
-	offsets []uint32 // offset of the frame of each entry
+	offsets []uint32 // offset of each entry's frame
 	end     int64    // end of the last complete append
-	// index is the offset at which the list of offsets in the file's index begins, behind the head
-	// of its frame. It is zero if the file has no index.
+	// index is the file offset of the index frame's payload, or zero if the file has no index.
 	index   int64
 	isValid bool // the checksum of the last complete append matches
 }
 
-// lastIndex returns the raft index of the last entry. Base is the raft index of the first entry.
+// lastIndex returns the raft index of the last entry, given the raft index of the first.
 func (s *segmentScan) lastIndex(base uint64) uint64 { return base + uint64(len(s.offsets)) - 1 }
 
-// scanSegment reads a file of the log up to the end of its last complete append. An append is
-// complete if its checksum matches. It is also complete if there is another append behind it,
-// because the log begins a write only when the previous one is on disk.
+// scanSegment reads a log file up to the end of its last complete append. An append is complete if
+// its checksum matches. It is also complete if another append follows, because a write starts only
+// after the previous write is on disk.
 func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	in := &frameReader{in: bufio.NewReaderSize(io.NewSectionReader(file, 0, math.MaxInt64), 1<<20)}
 	var offsets []uint32
@@ -48,11 +50,11 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	var newest segmentScan // the newest append; not yet known to be complete
 	err = in.skip(fileHeadSize)
 	for err == nil {
-		var head [frameHeadSize]byte
-		if head, err = in.head(); err != nil {
+		var header [frameHeadSize]byte
+		if header, err = in.peekHeader(); err != nil {
 			break
 		}
-		kind, number := head[0], binary.LittleEndian.Uint32(head[4:])
+		kind, lengthOrCRC := header[0], binary.LittleEndian.Uint32(header[4:])
 		if kind < frameEntry || kind > frameCommit {
 			break // zeros, or the rest of a torn write
 		}
@@ -61,7 +63,7 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 		}
 		start := in.offset
 		if kind == frameCommit {
-			isValid := number == in.checksum
+			isValid := lengthOrCRC == in.checksum
 			err = in.skip(frameHeadSize)
 			in.checksum = 0
 			newest = segmentScan{offsets: offsets, end: in.offset, index: index, isValid: isValid}
@@ -72,7 +74,7 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 		} else {
 			index = start + frameHeadSize
 		}
-		err = in.skip(frameHeadSize + (int64(number)+frameHeadSize-1)/frameHeadSize*frameHeadSize)
+		err = in.skip(frameHeadSize + (int64(lengthOrCRC)+frameHeadSize-1)/frameHeadSize*frameHeadSize)
 	}
 	if newest.isValid {
 		complete = newest
@@ -83,15 +85,15 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	return complete, err
 }
 
-// frameReader reads a file from the beginning. It computes the CRC-32C of the bytes since the last
-// commit frame.
+// frameReader reads a file sequentially and computes the CRC-32C of the bytes since the last commit
+// frame.
 type frameReader struct {
 	in       *bufio.Reader
 	offset   int64
 	checksum uint32
 }
 
-func (r *frameReader) head() (head [frameHeadSize]byte, err error) {
+func (r *frameReader) peekHeader() (head [frameHeadSize]byte, err error) {
 	raw, err := r.in.Peek(frameHeadSize)
 	copy(head[:], raw)
 	return head, err
@@ -113,10 +115,9 @@ func (r *frameReader) skip(n int64) error {
 	return nil
 }
 
-// clearAfter overwrites the rest of a file with zeros, unless it has only zeros. A torn write may
-// have left frames there. Otherwise, a shorter append at the same place could be followed by such
-// old frames, and raft-wal would read them. If it found an old index, it would take the file for
-// full.
+// clearAfter zeroes the file from offset end onwards, to remove any frames left by a torn write.
+// Otherwise a shorter append at the same offset could be followed by stale frames, which raft-wal
+// would read. A stale index would make raft-wal treat the file as full.
 func clearAfter(file types.WritableFile, end int64) error {
 	chunk, zeros := make([]byte, 1<<16), make([]byte, 1<<16)
 	hasCleared := false
@@ -141,8 +142,7 @@ func clearAfter(file types.WritableFile, end int64) error {
 	return file.Sync()
 }
 
-// repairIndex writes the offsets of the entries into the index of a full file, unless the index is
-// right already.
+// repairIndex rewrites the index of a full file if it does not match offsets.
 func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) error {
 	want := make([]byte, 0, 4*len(offsets))
 	for _, offset := range offsets {
@@ -160,8 +160,9 @@ func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) e
 	return file.Sync()
 }
 
-// isIndex reports whether a file has an index for this number of entries at the given offset. The
-// offsets in an index begin right behind the header, rise, and lie before the index.
+// isIndex reports whether the file contains a plausible index at indexOffset. The index must list
+// the given number of offsets in increasing order, starting right after the file header and ending
+// before the index itself.
 func isIndex(file io.ReaderAt, indexOffset int64, entries uint64) (bool, error) {
 	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entries)), 1<<16)
 	previous := uint32(0)

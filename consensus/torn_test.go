@@ -18,27 +18,27 @@ import (
 
 var errPowerOff = errors.New("the power is off")
 
-// tearingFS is a file system that simulates power failures. When a file of the log is full, its
-// last write also has an index of the file's entries. In each directory that the map tear names,
-// the power fails during the first such write.
+// tearingFS is a file system that simulates power failures. The write that fills a log file also
+// contains an index of the file's entries. For each directory in tear, the power fails during the
+// first write that contains an index.
 type tearingFS struct {
 	types.VFS
-	tear map[string]func(*tornWrite) // by directory: clears the bytes that do not reach the disk
+	tear map[string]func(*tornWrite) // by directory; zeroes the lost bytes
 	t    testing.TB
 
 	mu         sync.Mutex
-	tornWrites map[string]*tornWrite // by directory: the write during which the power has failed
+	tornWrites map[string]*tornWrite // by directory; the interrupted write
 }
 
-// tornWrite is a write with an index, of which only a part reaches the disk.
+// tornWrite is a write that contains an index and only partly reaches the disk.
 type tornWrite struct {
-	bytes      []byte // the write; bytes that did not reach the disk are zero
-	offset     int64  // its offset in the file
-	indexStart int    // position in the field bytes at which the index begins
+	bytes      []byte // lost bytes are zero
+	offset     int64  // offset of the write in the file
+	indexStart int    // offset of the index frame in bytes
 }
 
-// clearSectors clears each disk sector that overlaps the bytes from to to of the write, as if this
-// sector had not reached the disk.
+// clearSectors zeroes every disk sector that overlaps w.bytes[from:to], as if the sector had not
+// reached the disk.
 func (w *tornWrite) clearSectors(from, to int) {
 	const sector = 512
 	first := (w.offset + int64(from)) / sector * sector
@@ -46,7 +46,7 @@ func (w *tornWrite) clearSectors(from, to int) {
 	clear(w.bytes[max(first-w.offset, 0):min(last-w.offset, int64(len(w.bytes)))])
 }
 
-// useTearingFS stores the logs of one test in a tearingFS.
+// useTearingFS installs a tearingFS for the duration of the test.
 func useTearingFS(t testing.TB) *tearingFS {
 	old := logFS
 	t.Cleanup(func() { logFS = old })
@@ -55,9 +55,9 @@ func useTearingFS(t testing.TB) *tearingFS {
 	return fs
 }
 
-// dir makes a directory in which the power fails during a write. Tear clears the bytes that do not
-// reach the disk.
-func (fs *tearingFS) dir(t testing.TB, tear func(*tornWrite)) string {
+// newDir creates a directory in which the power will fail. The function tear zeroes the bytes that
+// do not reach the disk.
+func (fs *tearingFS) newDir(t testing.TB, tear func(*tornWrite)) string {
 	dir := t.TempDir()
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -98,7 +98,7 @@ type tearingFile struct {
 func (f *tearingFile) WriteAt(raw []byte, offset int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
-	tear, index := f.fs.tear[f.dir], indexFrameIn(raw, offset)
+	tear, index := f.fs.tear[f.dir], findIndexFrame(raw, offset)
 	if f.fs.tornWrites[f.dir] != nil {
 		return 0, errPowerOff
 	}
@@ -114,8 +114,8 @@ func (f *tearingFile) WriteAt(raw []byte, offset int64) (int, error) {
 	return 0, errPowerOff
 }
 
-// indexFrameIn returns where the frame of an index begins in a write, or -1 if there is none.
-func indexFrameIn(raw []byte, offset int64) int {
+// findIndexFrame returns the position of the index frame in a write, or -1 if there is none.
+func findIndexFrame(raw []byte, offset int64) int {
 	next := 0
 	if offset == 0 {
 		next = fileHeadSize
@@ -139,8 +139,8 @@ const (
 	bytesPerEntry    = 4 << 10
 )
 
-// appendUntilPowerOff appends entries until the power fails, and returns the last entry that was
-// acknowledged.
+// appendUntilPowerOff appends entries until the power fails, and returns the index of the last
+// acknowledged entry.
 func appendUntilPowerOff(t testing.TB, log logStore, from uint64) (acknowledged uint64) {
 	t.Helper()
 	for next := from; ; next += entriesPerAppend {
@@ -161,12 +161,12 @@ func newLongEntry(index uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: 1, Data: []byte(strings.Repeat(text, bytesPerEntry/len(text)))}
 }
 
-// requireEntries fails the test unless the log has exactly the entries from 1 to last.
+// requireEntries fails the test unless the log contains exactly the entries 1 to last.
 func requireEntries(t testing.TB, log logStore, last uint64) {
 	t.Helper()
 	first, end, err := bounds(log)
 	if err != nil || first != 1 || end != last {
-		t.Fatalf("the log has the entries %d to %d (%v), want 1 to %d", first, end, err, last)
+		t.Fatalf("got entries %d to %d (%v), want 1 to %d", first, end, err, last)
 	}
 	for index := first; index <= last; index++ {
 		var got raft.Log
@@ -176,8 +176,8 @@ func requireEntries(t testing.TB, log logStore, last uint64) {
 	}
 }
 
-// tornWriteCases are the ways in which a crash can leave a write. If only the process ends, the first part
-// of the write is on disk. After a power failure, any of its sectors can be on disk.
+// tornWriteCases lists the states in which a crash can leave a write. A process crash leaves a
+// prefix of the write on disk. A power failure can leave any subset of its sectors.
 var tornWriteCases = []struct {
 	name       string
 	tear       func(*tornWrite)
@@ -202,19 +202,19 @@ var tornWriteCases = []struct {
 	{"the whole write is on disk", func(*tornWrite) {}, true},
 }
 
-// The entries of a torn write were not acknowledged, so they may be lost. All other entries must be
-// there, and the log must accept new ones. A shorter write at the same place must not be followed
-// by the rest of the torn write.
+// The entries of a torn write were not acknowledged, so they may be lost. All other entries must
+// survive, and the log must accept new entries. Leftovers of the torn write must not reappear after
+// a shorter write at the same offset.
 func TestTornWriteAtTheEndOfAFileLosesNothing(t *testing.T) {
 	useShortFiles(t, 8<<20)
 	fs := useTearingFS(t)
 	for _, test := range tornWriteCases {
 		t.Run(test.name, func(t *testing.T) {
-			t.Parallel() // most of the time is spent on the disk
-			dir := fs.dir(t, test.tear)
+			t.Parallel() // the test is I/O bound
+			dir := fs.newDir(t, test.tear)
 			log := openTestLog(t, dir)
 			last := appendUntilPowerOff(t, log, 1)
-			log.Close() // the process ends; the power is off
+			log.Close() // fails, because the power is off
 			fs.restorePower(dir)
 
 			log = openTestLog(t, dir)
@@ -235,13 +235,13 @@ func TestTornWriteAtTheEndOfAFileLosesNothing(t *testing.T) {
 	}
 }
 
-// When the last entries of a log are deleted, its last file gets an index, although it is not full.
+// Truncating the end of the log writes an index to the last file, even if the file is not full.
 func TestTornTruncationLosesNothing(t *testing.T) {
 	useShortFiles(t, 1<<20)
 	fs := useTearingFS(t)
 	for _, test := range tornWriteCases {
 		t.Run(test.name, func(t *testing.T) {
-			dir := fs.dir(t, test.tear)
+			dir := fs.newDir(t, test.tear)
 			log := openTestLog(t, dir)
 			for index := uint64(1); index <= 100; index++ {
 				if err := log.StoreLog(newLongEntry(index)); err != nil {
@@ -251,7 +251,7 @@ func TestTornTruncationLosesNothing(t *testing.T) {
 			if err := log.DeleteRange(98, 100); !errors.Is(err, errPowerOff) {
 				t.Fatal(err)
 			}
-			log.Close() // the process ends; the power is off
+			log.Close() // fails, because the power is off
 			fs.restorePower(dir)
 
 			log = openTestLog(t, dir)
@@ -269,18 +269,18 @@ func TestTornTruncationLosesNothing(t *testing.T) {
 	}
 }
 
-// The first release accepted a torn index as complete and recorded the file as full. Then it refused
-// to open its own log. This version can open it.
+// The first release mistook a torn index for a complete one, recorded the file as full, and then
+// failed to open the log. The current version must repair the file.
 func TestFileWithATornIndexIsRepaired(t *testing.T) {
 	useShortFiles(t, 8<<20)
 	fs := useTearingFS(t)
-	for _, test := range tornWriteCases[4:8] { // in these cases, the head of the index is on disk
+	for _, test := range tornWriteCases[4:8] { // the index frame's header is on disk
 		t.Run(test.name, func(t *testing.T) {
-			dir := fs.dir(t, test.tear)
+			dir := fs.newDir(t, test.tear)
 			log := openTestLog(t, dir)
 			last := appendUntilPowerOff(t, log, 1)
 			write := fs.findTornWrite(dir)
-			log.Close() // the process ends; the power is off
+			log.Close() // fails, because the power is off
 			fs.restorePower(dir)
 			recordFullFile(t, dir, last, uint64(write.offset)+uint64(write.indexStart)+frameHeadSize)
 
@@ -295,8 +295,8 @@ func TestFileWithATornIndexIsRepaired(t *testing.T) {
 	}
 }
 
-// recordFullFile records in the meta file that the last file of the log is full. The first release
-// did this if it found an index in the file, even a torn one.
+// recordFullFile marks the last log file as full in the meta file, as the first release did when it
+// found a torn index.
 func recordFullFile(t *testing.T, dir string, last, indexStart uint64) {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join(dir, metaName))
@@ -319,13 +319,13 @@ func TestDamageBeforeATornWriteIsRefused(t *testing.T) {
 	fs := useTearingFS(t)
 	for _, test := range []struct {
 		name       string
-		hasOldMark bool // the mark file names an entry in the middle of the log
+		hasOldMark bool // the recorded end of the log is out of date
 	}{{"after a kill", false}, {"after a power failure", true}} {
 		t.Run(test.name, func(t *testing.T) {
-			dir := fs.dir(t, tornWriteCases[5].tear)
+			dir := fs.newDir(t, tornWriteCases[5].tear)
 			log := openTestLog(t, dir)
 			last := appendUntilPowerOff(t, log, 1)
-			log.Close() // the process ends; the power is off
+			log.Close() // fails, because the power is off
 			fs.restorePower(dir)
 			if test.hasOldMark {
 				if err := os.WriteFile(filepath.Join(dir, markName), encodeMark(1, last/2), 0o600); err != nil {
@@ -333,16 +333,16 @@ func TestDamageBeforeATornWriteIsRefused(t *testing.T) {
 				}
 			}
 			flipBit(t, dir, fmt.Sprintf("entry %d;", last-2))
-			for range 2 { // a refused log is not changed, so it is refused again
+			for range 2 { // a failed open must not modify the log
 				if log, err := openLog(dir, newSilentRaftLogger()); !errors.Is(err, ErrDamaged) {
-					t.Fatalf("an acknowledged entry has a flipped bit, and the error is %v", errors.Join(err, log.Close()))
+					t.Fatalf("opening a log with a corrupt acknowledged entry: got %v, want ErrDamaged", errors.Join(err, log.Close()))
 				}
 			}
 		})
 	}
 }
 
-// flipBit changes one bit of a text in the first file of a log.
+// flipBit finds text in the first log file and flips one of its bits.
 func flipBit(t *testing.T, dir, text string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))
@@ -368,14 +368,14 @@ func flipBit(t *testing.T, dir, text string) {
 func TestNetworkRecoversWithTornWritesOnTwoOfThreeServers(t *testing.T) {
 	useShortFiles(t, 16<<20)
 	fs := useTearingFS(t)
-	dirs := map[string]string{"s1": t.TempDir(), "s2": fs.dir(t, tornWriteCases[4].tear), "s3": fs.dir(t, tornWriteCases[10].tear)}
+	dirs := map[string]string{"s1": t.TempDir(), "s2": fs.newDir(t, tornWriteCases[4].tear), "s3": fs.newDir(t, tornWriteCases[10].tear)}
 	inBubble(t, func(t *testing.T, n *network) {
 		n.tune = func(c *Config) {
 			c.store, c.Dir, c.Logger = nil, dirs[c.ID], slog.New(slog.DiscardHandler)
 		}
 		servers := n.startVoters(3)
 		if n.leader() != servers[0] {
-			t.Fatal("the founder does not lead, and this test needs that")
+			t.Fatal("this test requires the first server to be the leader")
 		}
 		var acknowledged []string
 		for fs.findTornWrite(dirs["s2"]) == nil || fs.findTornWrite(dirs["s3"]) == nil {
@@ -403,8 +403,7 @@ func TestNetworkRecoversWithTornWritesOnTwoOfThreeServers(t *testing.T) {
 	})
 }
 
-// For any content of a file, scanSegment must come to an end. The appends that it reports as
-// complete must lie within the file.
+// scanSegment must terminate on any input, and report only appends that lie within the file.
 func FuzzScanSegment(f *testing.F) {
 	dir := f.TempDir()
 	useShortFiles(f, 1<<10)
@@ -428,7 +427,7 @@ func FuzzScanSegment(f *testing.F) {
 			t.Fatal(err)
 		}
 		if scan.end > int64(len(raw)) || scan.index > scan.end || len(scan.offsets) > len(raw)/frameHeadSize {
-			t.Fatalf("%+v of a file of %d bytes", scan, len(raw))
+			t.Fatalf("scan %+v exceeds the file's %d bytes", scan, len(raw))
 		}
 		for _, offset := range scan.offsets {
 			if int64(offset) >= scan.end || raw[offset] != frameEntry {

@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// A dropped connection is not closed. A client that does not probe its connection would wait forever for the next
-// alert.
+// The connections are dropped without being closed. A client without keepalive probes would wait
+// forever for the next alert.
 func TestAlertsContinueAfterConnectionsWereLost(t *testing.T) {
 	requireInstalled(t, "node", "node/node_modules/@grpc/grpc-js")
 	n := startNetwork(t)
 	n.addRelays()
-	n.issue("alerts")
+	n.issueCertificate("alerts")
 	alerts := n.watch(t, "node", filepath.Join(n.copyExample(t, "node"), "alerts.mjs"), "alerts", n.nodes[1].API, n.nodes[2].API)
 	for i, merchant := range []string{"0102/4713", "0102/4714"} {
 		transaction := []string{"A-1", "A-2"}[i]

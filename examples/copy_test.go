@@ -12,27 +12,27 @@ import (
 	"testing"
 )
 
-// copyExample copies the folder of an example to a directory outside the clone, as users do, and returns the copy. It
-// has only the files that docs/integrating.md names.
+// copyExample copies an example's folder out of the repository, as a user would, and returns the
+// new path. The copy contains only the files listed in docs/integrating.md.
 func (n *network) copyExample(t *testing.T, folder string) string {
 	t.Helper()
-	to := n.path("copied", folder)
-	if _, err := os.Stat(to); err == nil {
-		return to
+	dest := n.path("copied", folder)
+	if _, err := os.Stat(dest); err == nil {
+		return dest
 	}
-	err := os.CopyFS(to, os.DirFS(folder))
+	err := os.CopyFS(dest, os.DirFS(folder))
 	if err == nil && folder == "node" {
-		err = os.CopyFS(filepath.Join(to, "api"), os.DirFS("../api"))
+		err = os.CopyFS(filepath.Join(dest, "api"), os.DirFS("../api"))
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return to
+	return dest
 }
 
 // buildGo builds the Go example in a separate module, with the commands of docs/integrating.md.
 func buildGo(program string) error {
-	clone, err := filepath.Abs("..")
+	repoRoot, err := filepath.Abs("..")
 	if err != nil {
 		return err
 	}
@@ -56,10 +56,10 @@ func buildGo(program string) error {
 	}
 	commands := regexp.MustCompile(`(?m)^    go (mod .*)$`).FindAllStringSubmatch(string(page), -1)
 	if len(commands) != 3 {
-		return fmt.Errorf("docs/integrating.md has %d commands that make a Go module, not 3", len(commands))
+		return fmt.Errorf("docs/integrating.md has %d go mod commands, want 3", len(commands))
 	}
 	for _, args := range append(commands, []string{"", "build -o " + program + " ."}) {
-		args := strings.Fields(strings.Replace(args[1], "/path/to/the/clone", clone, 1))
+		args := strings.Fields(strings.Replace(args[1], "/path/to/the/clone", repoRoot, 1))
 		command := exec.Command("go", args...)
 		command.Dir, command.Stdout, command.Stderr = folder, os.Stdout, os.Stderr
 		if err := command.Run(); err != nil {

@@ -1,6 +1,6 @@
-// Package examples has programs in several languages that ask a node before a payment is
-// authorized. People copy these programs, and docs/integrating.md explains them. The tests run all
-// of them against a real network:
+// Package examples contains programs in several languages that query a node before authorizing a
+// payment. They are meant to be copied, and are explained in docs/integrating.md. The tests run
+// every program against a real network:
 //
 //	go test -tags examples ./examples
 package examples

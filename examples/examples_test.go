@@ -16,80 +16,79 @@ const (
 	noAnswer = "step_up, because no node has answered.*"
 )
 
-// The programs run during the whole test. None is restarted.
+// The example programs are started once and must survive every step without a restart.
 func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 	n := startNetwork(t)
 	n.addRelays()
 	n.report("merchant", listedMerchant)
-	all := runningPrograms{t: t}
+	programs := runningPrograms{t: t}
 	for _, e := range examples {
 		t.Run("start "+e.name, func(t *testing.T) {
 			requireInstalled(t, e.requirements...)
-			all.programs = append(all.programs, n.start(t, e))
+			programs.programs = append(programs.programs, n.start(t, e))
 		})
 	}
-	all.wantVerdict("an answer", goodMerchant, allowed)
-	all.wantVerdict("a listed merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
-	all.forEach("a merchant without an acquirer code", func(t *testing.T, p *program) {
+	programs.wantVerdict("an answer", goodMerchant, allowed)
+	programs.wantVerdict("a listed merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
+	programs.forEach("a merchant without an acquirer code", func(t *testing.T, p *program) {
 		p.waitForVerdict(t, "4711", `step_up, because .*subjects\[0\]\.value: .*write acquirer/number`)
 	})
-	testNodeFailures(n, all)
+	testNodeFailures(n, programs)
 	n.dropConnections()
-	all.wantVerdict("lost connections", goodMerchant, allowed)
-	testNewCertificates(n, all)
+	programs.wantVerdict("lost connections", goodMerchant, allowed)
+	testNewCertificates(n, programs)
 
 	for _, node := range []string{"n2", "n3"} {
 		n.run("testnet", "cut", "--dir", "net", "--node", node)
 	}
-	all.wantVerdict("nodes without a connection to the others", goodMerchant, "step_up, response code 01, .*; the node has lost touch with the others")
+	programs.wantVerdict("nodes without a connection to the others", goodMerchant, "step_up, response code 01, .*; the node has lost touch with the others")
 	for _, node := range []string{"n2", "n3"} {
 		n.run("testnet", "heal", "--dir", "net", "--node", node)
 	}
 	n.run("institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-	all.wantVerdict("an institution that is not live", goodMerchant, "allow, response code 00, .*; your institution is not live: decide without it")
+	programs.wantVerdict("an institution that is not live", goodMerchant, "allow, response code 00, .*; your institution is not live: decide without it")
 }
 
-func testNodeFailures(n *network, all runningPrograms) {
+func testNodeFailures(n *network, programs runningPrograms) {
 	n.run("testnet", "pause", "--dir", "net", "--node", "n2")
-	all.wantVerdict("a node that hangs", goodMerchant, allowed)
+	programs.wantVerdict("a node that hangs", goodMerchant, allowed)
 	n.run("testnet", "resume", "--dir", "net", "--node", "n2")
 
 	n.run("testnet", "kill", "--dir", "net", "--node", "n3")
-	all.wantVerdict("a node that is down", goodMerchant, allowed)
+	programs.wantVerdict("a node that is down", goodMerchant, allowed)
 	n.run("testnet", "kill", "--dir", "net", "--node", "n2")
-	all.wantVerdict("no node", goodMerchant, noAnswer)
+	programs.wantVerdict("no node", goodMerchant, noAnswer)
 	n.run("testnet", "restart", "--dir", "net", "--node", "n2")
-	all.wantVerdict("a node that has restarted", goodMerchant, allowed)
+	programs.wantVerdict("a node that has restarted", goodMerchant, allowed)
 	n.run("testnet", "restart", "--dir", "net", "--node", "n3")
 }
 
-func testNewCertificates(n *network, all runningPrograms) {
-	for _, p := range all.programs {
+func testNewCertificates(n *network, programs runningPrograms) {
+	for _, p := range programs.programs {
 		oldCertificate := n.certificate(p.name)
-		n.issue(p.name)
+		n.issueCertificate(p.name)
 		n.revoke(oldCertificate)
 	}
-	all.wantVerdict("a certificate that was replaced", goodMerchant, allowed)
-	for _, p := range all.programs {
+	programs.wantVerdict("a certificate that was replaced", goodMerchant, allowed)
+	for _, p := range programs.programs {
 		n.revoke(n.certificate(p.name))
 	}
-	all.forEach("a revoked certificate", func(t *testing.T, p *program) {
+	programs.forEach("a revoked certificate", func(t *testing.T, p *program) {
 		output := ""
-		for range 5 { // Java may report a closed connection before the reason
+		for range 5 { // Java may first report only a closed connection
 			output += p.waitForVerdict(t, goodMerchant, noAnswer)
 		}
 		if !strings.Contains(output, p.name+"/tls.pem") {
 			t.Errorf("the program does not name the certificate: %s", output)
 		}
 	})
-	for _, p := range all.programs {
-		n.issue(p.name)
+	for _, p := range programs.programs {
+		n.issueCertificate(p.name)
 	}
-	all.wantVerdict("another certificate", goodMerchant, allowed)
+	programs.wantVerdict("another certificate", goodMerchant, allowed)
 }
 
-// runningPrograms has the programs that run at the same time. Each test step applies to all of
-// them.
+// runningPrograms applies each test step to all example programs.
 type runningPrograms struct {
 	t        *testing.T
 	programs []*program
@@ -105,9 +104,10 @@ func (r runningPrograms) wantVerdict(step, merchant, verdict string) {
 	r.forEach(step, func(t *testing.T, p *program) { p.waitForVerdict(t, merchant, verdict) })
 }
 
-// While calls fail, gRPC for Python waits for seconds between a connection and its TLS handshake.
+// After failed calls, Python's gRPC client waits several seconds between connecting and starting
+// the TLS handshake. The node must tolerate that delay.
 func TestDefaultPythonClientReconnectsAfterRestart(t *testing.T) {
-	python := "/usr/bin/python3" // it has Debian's packages
+	python := "/usr/bin/python3" // sees Debian's packages
 	requireInstalled(t, python, "/usr/lib/python3/dist-packages/grpc")
 	script, err := filepath.Abs("testdata/grpcio.py")
 	if err != nil {

@@ -12,16 +12,16 @@ import (
 	"testing"
 )
 
-// network has a node of the hub and two nodes of member-1, each in its own process. The tests control it with the
-// commands that a person would type.
+// network consists of one node of the institution "hub" and two nodes of "member-1". Each node is a
+// separate process. The tests control the network through the command line, as a user would.
 type network struct {
 	t           *testing.T
 	dir         string // directory of this test; the network is in net/
 	nodes       []node
-	disconnects []func() // each drops the open connections of a relay
+	disconnects []func() // one per relay; drops its open connections
 }
 
-// binDir is the directory of the compiled programs: risknet, and the example in Go.
+// binDir holds the compiled risknet binary and the compiled Go example.
 var binDir string
 
 func TestMain(m *testing.M) {
@@ -52,7 +52,7 @@ func startNetwork(t *testing.T) *network {
 	n := &network{t: t, dir: t.TempDir()}
 	t.Cleanup(func() {
 		if _, err := os.Stat(n.path("net", "testnet.json")); err == nil {
-			down := exec.Command(filepath.Join(binDir, "risknet"), "testnet", "down", "--dir", "net") // the test's context has ended
+			down := exec.Command(filepath.Join(binDir, "risknet"), "testnet", "down", "--dir", "net") // t.Context is already cancelled
 			down.Dir = n.dir
 			n.output(down)
 		}
@@ -70,19 +70,19 @@ func startNetwork(t *testing.T) *network {
 	return n
 }
 
-// addRelays starts a relay for each address of the nodes of member-1, and replaces each address by the address of its
-// relay.
+// addRelays puts a TCP relay in front of the API and HTTP addresses of member-1's nodes, and stores
+// the relays' addresses in n.nodes.
 func (n *network) addRelays() {
 	n.t.Helper()
 	for i := range n.nodes[1:] {
 		for _, address := range []*string{&n.nodes[1+i].API, &n.nodes[1+i].HTTP} {
-			r, in := startRelay(n.t, *address)
-			*address, n.disconnects = in, append(n.disconnects, r.drop)
+			r, relayAddress := startRelay(n.t, *address)
+			*address, n.disconnects = relayAddress, append(n.disconnects, r.drop)
 		}
 	}
 }
 
-// dropConnections drops all connections to the nodes without telling either side, like a router that has restarted.
+// dropConnections silently drops all relayed connections, like a router that restarts.
 func (n *network) dropConnections() {
 	for _, disconnect := range n.disconnects {
 		disconnect()
@@ -93,7 +93,7 @@ func (n *network) path(parts ...string) string {
 	return filepath.Join(append([]string{n.dir}, parts...)...)
 }
 
-// run runs a command of risknet with the hub's profile.
+// run runs a risknet command with the hub's profile.
 func (n *network) run(args ...string) string {
 	n.t.Helper()
 	return n.runAs("hub", args...)
@@ -103,7 +103,7 @@ func (n *network) runAs(profile string, args ...string) string {
 	n.t.Helper()
 	cmd := exec.CommandContext(n.t.Context(), filepath.Join(binDir, "risknet"), args...)
 	cmd.Dir = n.dir
-	// A node that is cut off says so after two seconds, not thirty.
+	// Make an isolated node report stale data after two seconds instead of thirty.
 	cmd.Env = append(os.Environ(), "RISKNET_PROFILE="+n.path("net", "profiles", profile+".yaml"), "RISKNET_NODE_STALE_MAX_AGE=2s")
 	return n.output(cmd)
 }
@@ -117,8 +117,8 @@ func (n *network) output(cmd *exec.Cmd) string {
 	return string(out)
 }
 
-// issue replaces a program's certificate and key by new ones.
-func (n *network) issue(program string) {
+// issueCertificate writes a new certificate and key to the program's directory.
+func (n *network) issueCertificate(program string) {
 	n.t.Helper()
 	n.run("ca", "issue", "--ca", "net/ca.pem", "--ca-key", "net/ca.key", "--role", "member", "--institution", "member-1", "--name", program, "--out", program)
 	ca, err := os.ReadFile(n.path("net", "ca.pem"))
@@ -139,7 +139,6 @@ func (n *network) certificate(program string) []byte {
 	return text
 }
 
-// revoke revokes a certificate, so that no node accepts it any more.
 func (n *network) revoke(certificate []byte) {
 	n.t.Helper()
 	if err := os.WriteFile(n.path("revoked.pem"), certificate, 0o600); err != nil {
@@ -148,7 +147,7 @@ func (n *network) revoke(certificate []byte) {
 	n.run("ca", "revoke", "--certificate", "revoked.pem", "--yes")
 }
 
-// report reports an identifier as member-1.
+// report blacklists an identifier on behalf of member-1.
 func (n *network) report(kind, value string) {
 	n.t.Helper()
 	if err := os.WriteFile(n.path("list.txt"), []byte(value+"\n"), 0o600); err != nil {
@@ -157,7 +156,7 @@ func (n *network) report(kind, value string) {
 	n.runAs("member-1", "list", "import", "--kind", kind, "list.txt")
 }
 
-// replaceSetting replaces a text in a node's configuration file, and restarts the node.
+// replaceSetting replaces before with after in a node's configuration file, and restarts the node.
 func (n *network) replaceSetting(node, before, after string) {
 	n.t.Helper()
 	file := n.path("net", "nodes", node, "node.yaml")
@@ -171,7 +170,7 @@ func (n *network) replaceSetting(node, before, after string) {
 	n.run("testnet", "restart", "--dir", "net", "--node", node)
 }
 
-// reporter returns an institution's reporting id.
+// reporter returns the id under which an institution submits reports.
 func (n *network) reporter(profile string) string {
 	n.t.Helper()
 	text, err := os.ReadFile(n.path("net", "profiles", profile+".yaml"))

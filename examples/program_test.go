@@ -17,13 +17,13 @@ import (
 	"time"
 )
 
-// example describes how to run one of the programs.
+// example describes how to run an example program.
 type example struct {
 	name         string
-	command      []string // without arguments; its last word can be a file of the example
+	command      []string // no arguments; may end in the example's file name
 	grpc         bool     // the example uses listen.api, not listen.http
-	requirements []string // programs on the path, and files
-	nodes        int      // nodes that it asks; zero means both nodes of member-1
+	requirements []string // required executables and files
+	nodes        int      // number of nodes to query; zero means two
 }
 
 const gson = "/usr/share/java/gson.jar"
@@ -36,8 +36,8 @@ var examples = []example{
 	{name: "curl", command: []string{"bash", "check.sh"}, requirements: []string{"bash", "curl", "jq"}},
 }
 
-// requireInstalled skips a test if a program or file is not installed on this machine. In CI, the
-// test fails instead, because CI installs all of them.
+// requireInstalled skips the test if a required executable or file is missing. In CI, where
+// everything should be installed, it fails the test instead.
 func requireInstalled(t *testing.T, requirements ...string) {
 	t.Helper()
 	for _, requirement := range requirements {
@@ -54,8 +54,8 @@ func requireInstalled(t *testing.T, requirements ...string) {
 	}
 }
 
-// arguments returns the whole command line.
-func (e example) arguments(t *testing.T, n *network) (args []string) {
+// commandLine returns the command and its arguments.
+func (e example) commandLine(t *testing.T, n *network) (args []string) {
 	t.Helper()
 	args = slices.Clone(e.command)
 	switch last := len(args) - 1; {
@@ -64,7 +64,7 @@ func (e example) arguments(t *testing.T, n *network) (args []string) {
 	case !filepath.IsAbs(args[last]):
 		args[last] = filepath.Join(n.copyExample(t, e.name), args[last])
 	}
-	args = append(args, e.name) // the directory of its certificate
+	args = append(args, e.name) // certificate directory
 	for _, node := range n.nodes[1 : 1+cmp.Or(e.nodes, 2)] {
 		if e.grpc {
 			args = append(args, node.API)
@@ -75,74 +75,73 @@ func (e example) arguments(t *testing.T, n *network) (args []string) {
 	return args
 }
 
-// program is a running example. Each has its own certificate.
+// program is a running example.
 type program struct {
 	example
-	in       io.Writer
+	stdin    io.Writer
 	lines    chan string
 	payments int
 }
 
 func (n *network) start(t *testing.T, e example) *program {
 	t.Helper()
-	n.issue(e.name)
-	args := e.arguments(t, n)
+	n.issueCertificate(e.name)
+	args := e.commandLine(t, n)
 	cmd := exec.Command(args[0], args[1:]...) // the program ends when its input is closed
 	cmd.Dir = n.dir
 	cmd.Env = environmentWithBadProxy()
-	out, into := io.Pipe()
-	cmd.Stdout, cmd.Stderr = into, into
-	in, err := cmd.StdinPipe()
+	outputReader, outputWriter := io.Pipe()
+	cmd.Stdout, cmd.Stderr = outputWriter, outputWriter
+	stdin, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, ended := &program{example: e, in: in, lines: make(chan string)}, make(chan error, 1)
+	p, exited := &program{example: e, stdin: stdin, lines: make(chan string)}, make(chan error, 1)
 	go func() {
-		ended <- cmd.Wait()
-		_ = into.Close()
+		exited <- cmd.Wait()
+		_ = outputWriter.Close()
 	}()
 	go func() {
 		defer close(p.lines)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
+		for lines := bufio.NewScanner(outputReader); lines.Scan(); {
 			p.lines <- lines.Text()
 		}
 	}()
 	n.t.Cleanup(func() {
-		_ = in.Close()
-		timeout := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+		_ = stdin.Close()
+		timeout := time.AfterFunc(waitTimeout, func() { _ = cmd.Process.Kill() })
 		defer timeout.Stop()
 		for range p.lines { // drop the remaining output
 		}
-		if err := <-ended; err != nil {
+		if err := <-exited; err != nil {
 			n.t.Errorf("%s does not end when its input is closed: %v", e.name, err)
 		}
 	})
 	return p
 }
 
-// environmentWithBadProxy returns an environment that names a web proxy which does not answer.
-// Programs must not use a proxy for requests to nodes.
+// environmentWithBadProxy returns an environment with an unreachable HTTP proxy. The examples must
+// bypass the proxy when they call a node.
 func environmentWithBadProxy() []string {
 	const proxy = "http://127.0.0.1:1"
 	return append(os.Environ(), "https_proxy="+proxy, "HTTPS_PROXY="+proxy, "all_proxy="+proxy, "no_proxy=", "NO_PROXY=")
 }
 
-// patience is the time limit for an answer on a busy machine. Most answers come within
-// milliseconds.
-const patience = time.Minute
+// waitTimeout is generous, to allow for a busy machine. Most answers take milliseconds.
+const waitTimeout = time.Minute
 
-func timeoutSignal() <-chan time.Time { return time.After(patience) }
+func timeoutSignal() <-chan time.Time { return time.After(waitTimeout) }
 
-// ask sends one payment to the program, and returns the lines that the program prints. The last one
-// is the verdict.
-func (p *program) ask(t *testing.T, merchant string) (lines []string) {
+// sendPayment sends one payment to the program and returns the program's output. The last line is
+// the verdict.
+func (p *program) sendPayment(t *testing.T, merchant string) (lines []string) {
 	t.Helper()
 	p.payments++
 	transaction := p.transactionID()
-	if _, err := fmt.Fprintf(p.in, "%s 9900 %s\n", transaction, merchant); err != nil {
+	if _, err := fmt.Fprintf(p.stdin, "%s 9900 %s\n", transaction, merchant); err != nil {
 		t.Fatal(err)
 	}
 	timeout := timeoutSignal()
@@ -166,21 +165,20 @@ func (p *program) ask(t *testing.T, merchant string) (lines []string) {
 func (p *program) transactionID() string { return fmt.Sprintf("%s-%d", p.name, p.payments) }
 
 // waitForVerdict sends payments until the program prints the expected verdict, and returns all
-// lines until then. It tries several times, because on a busy machine an answer may come after the
-// deadline of a payment.
+// output up to that point. Retries are needed because a payment may time out on a busy machine.
 func (p *program) waitForVerdict(t *testing.T, merchant, verdict string) string {
 	t.Helper()
-	var requirements []string
+	var output []string
 	pattern := regexp.MustCompile("^" + verdict + "$")
 	ticker := time.NewTicker(50 * time.Millisecond)
 	defer ticker.Stop()
-	for end := time.Now().Add(patience); time.Now().Before(end); <-ticker.C {
-		lines := p.ask(t, merchant)
-		requirements = append(requirements, lines...)
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); <-ticker.C {
+		lines := p.sendPayment(t, merchant)
+		output = append(output, lines...)
 		if pattern.MatchString(lines[len(lines)-1]) {
-			return strings.Join(requirements, "\n")
+			return strings.Join(output, "\n")
 		}
 	}
-	t.Fatalf("the program never prints %q, but at last\n%s", verdict, strings.Join(requirements[max(0, len(requirements)-5):], "\n"))
+	t.Fatalf("want verdict %q; the last lines were:\n%s", verdict, strings.Join(output[max(0, len(output)-5):], "\n"))
 	return ""
 }

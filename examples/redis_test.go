@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// Programs that look up a Redis set today only have to change the address. Each client connects
-// with its default settings, and with TLS if the node requires it.
+// A program that queries a Redis set should need only a new address to query a node. Each client
+// connects with its default settings, plus TLS if the node requires it.
 func TestRedisClientsWorkWithDefaults(t *testing.T) {
 	n := startNetwork(t)
 	n.report("ip", "203.0.113.9")
-	n.issue("teller")
+	n.issueCertificate("teller")
 	n.replaceSetting("n3", "plain: true", "plain: false")
 	const scripts = "testdata/redis/"
 	for _, client := range [][]string{

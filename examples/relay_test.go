@@ -9,11 +9,12 @@ import (
 	"testing"
 )
 
-// relay forwards connections from programs to a node. It can drop the open connections: it then forwards no more
-// data, but does not close them, so neither side notices. New connections work.
+// relay is a TCP proxy between the example programs and a node. After a call to drop, it discards
+// the data of existing connections without closing them, so neither side notices. New connections
+// still work.
 type relay struct {
 	node    string
-	dropped atomic.Pointer[atomic.Bool] // true after the open connections were dropped
+	dropped atomic.Pointer[atomic.Bool] // shared by the connections since the last drop
 
 	mu   sync.Mutex
 	open []net.Conn
@@ -38,11 +39,11 @@ func startRelay(t *testing.T, node string) (*relay, string) {
 	})
 	go func() {
 		for {
-			program, err := listener.Accept()
+			clientConn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go r.connect(program)
+			go r.connect(clientConn)
 		}
 	}()
 	return r, listener.Addr().String()
@@ -50,19 +51,19 @@ func startRelay(t *testing.T, node string) (*relay, string) {
 
 func (r *relay) drop() { r.dropped.Swap(new(atomic.Bool)).Store(true) }
 
-func (r *relay) connect(program net.Conn) {
+func (r *relay) connect(clientConn net.Conn) {
 	isDropped := r.dropped.Load()
-	node, err := net.Dial("tcp", r.node)
+	nodeConn, err := net.Dial("tcp", r.node)
 	if err != nil {
-		_ = program.(*net.TCPConn).SetLinger(0) // so that the program sees a refused connection
-		_ = program.Close()
+		_ = clientConn.(*net.TCPConn).SetLinger(0) // so that the program sees a refused connection
+		_ = clientConn.Close()
 		return
 	}
 	r.mu.Lock()
-	r.open = append(r.open, program, node)
+	r.open = append(r.open, clientConn, nodeConn)
 	r.mu.Unlock()
-	go forward(node, program, isDropped)
-	go forward(program, node, isDropped)
+	go forward(nodeConn, clientConn, isDropped)
+	go forward(clientConn, nodeConn, isDropped)
 }
 
 func forward(to, from net.Conn, isDropped *atomic.Bool) {

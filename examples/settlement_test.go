@@ -8,11 +8,12 @@ import (
 	"testing"
 )
 
-// If the settlement system's node fails, the system continues with another node.
+// The settlement example answers requests to hold an order's money, and fails over to a second node
+// when the first node dies.
 func TestSettlementSystemAnswersHolds(t *testing.T) {
 	requireInstalled(t, "python3")
 	n := startNetwork(t)
-	n.issue("settlement")
+	n.issueCertificate("settlement")
 	ordersFile := n.path("orders.csv")
 	if err := os.WriteFile(ordersFile, []byte("order,paid_by,amount,state\nA-1,hub,8000,open\nA-2,member-9,10000,open\nA-3,hub,10000,settled\nbad,hub,90.00 yuan,open\nA-4,hub,500,open\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -33,7 +34,7 @@ func TestSettlementSystemAnswersHolds(t *testing.T) {
 	n.run("hold", "ask", "A-4", "--partner", "member-1", "--amount", "10000", "--currency", "CNY", "--code", "12")
 	waitForLine("A-4 held ")
 	n.run("hold", "ask", "A-4", "--partner", "member-1", "--amount", "9999", "--currency", "CNY", "--code", "12")
-	waitForLine("A-4 refused no_balance") // the whole amount of the order is held already
+	waitForLine("A-4 refused no_balance") // the order's full amount is already held
 	n.run("hold", "withdraw", "A-1")
 	waitForLine("A-1 released cleared")
 }

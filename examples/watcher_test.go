@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// watcher is a program that prints alerts until the test ends.
+// watcher collects the output of a program that runs until the test ends.
 type watcher struct{ lines chan string }
 
-// watch starts a program in the folder of the network.
+// watch starts a program in the test's directory.
 func (n *network) watch(t *testing.T, command ...string) *watcher {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
@@ -35,7 +35,7 @@ func (n *network) watch(t *testing.T, command ...string) *watcher {
 	return w
 }
 
-// waitForLine waits until the program prints a line.
+// waitForLine waits until the program prints the line want.
 func (w *watcher) waitForLine(t *testing.T, want string) {
 	t.Helper()
 	for seen := []string{}; !slices.Contains(seen, want); {
@@ -43,7 +43,7 @@ func (w *watcher) waitForLine(t *testing.T, want string) {
 		case line := <-w.lines:
 			seen = append(seen, line)
 		case <-timeoutSignal():
-			t.Fatalf("the program prints %q, want %q", seen, want)
+			t.Fatalf("got lines %q, want %q", seen, want)
 		}
 	}
 }

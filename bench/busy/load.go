@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// answerPayments lets the busy node answer payments, and makes sure that its journal has as many.
+// answerPayments sends count payments to the busy node, then tops up the node's journal of checks
+// to count records.
 func (n *network) answerPayments(ctx context.Context, count int) error {
 	file, err := n.writeLines("payments.csv", "transaction_id,payer.ip,payer.phone,payee.merchant,amount,currency\n", count, func(i int) string {
 		return fmt.Sprintf("T-%d,%s,138%08d,0102/M-%d,%d,CNY", i, address(46, i), i%300_000, i%20_000, 1000+i%9000)
@@ -24,7 +25,7 @@ func (n *network) answerPayments(ctx context.Context, count int) error {
 	if err != nil {
 		return err
 	}
-	if err := n.as(ctx, busyMember, "check", "--file", file); err != nil {
+	if err := n.runAs(ctx, busyMember, "check", "--file", file); err != nil {
 		return err
 	}
 	if err := n.testnet(ctx, "stop", "--node", busyNode); err != nil {
@@ -36,8 +37,8 @@ func (n *network) answerPayments(ctx context.Context, count int) error {
 	return n.testnet(ctx, "restart", "--node", busyNode)
 }
 
-// fillJournal adds records of checks to a journal until it has this many. A node writes at most 5,000 of them a second,
-// so it has dropped most of the checks of a file.
+// fillJournal adds check records to the journal in dir until it holds count of them. This is needed
+// because a node writes at most 5,000 records a second, and so drops most records of a bulk check.
 func fillJournal(dir string, count int) (err error) {
 	journal, err := store.OpenJournal(dir, store.JournalOptions{Logger: slog.New(slog.DiscardHandler), Keep: (24 * time.Hour).Milliseconds(), Bytes: math.MaxInt64, Alerts: 100_000})
 	if err != nil {
@@ -50,9 +51,9 @@ func fillJournal(dir string, count int) (err error) {
 			note := &store.Note{At: now, Transaction: fmt.Sprint("J-", missing-i), Amount: 1000, Currency: "CNY",
 				Phase: risk.PhasePre, Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: journal.Cursor()}
 			for _, kind := range []risk.Kind{risk.KindDevice, risk.KindPhone, risk.KindMerchant} {
-				asked := risk.Asked{Kind: kind, Epoch: 1}
-				_, _ = rand.Read(asked.Token[:]) // it never fails
-				note.Subjects, note.Asked = append(note.Subjects, store.NoteSubject{Kind: kind, Asked: 1}), append(note.Asked, asked)
+				lookup := risk.Asked{Kind: kind, Epoch: 1}
+				_, _ = rand.Read(lookup.Token[:]) // never fails
+				note.Subjects, note.Asked = append(note.Subjects, store.NoteSubject{Kind: kind, Asked: 1}), append(note.Asked, lookup)
 			}
 			notes[i] = note
 		}
@@ -63,19 +64,20 @@ func fillJournal(dir string, count int) (err error) {
 	return nil
 }
 
-// askForHolds stops the partner's node, and then asks the partner to hold the money of many orders.
-func (n *network) askForHolds(ctx context.Context, count int) error {
-	if err := n.testnet(ctx, "stop", "--node", partnersNode); err != nil || count == 0 {
+// requestHolds stops the partner's node, then sends the partner count requests to hold the money of
+// an order. The requests remain queued at the busy node.
+func (n *network) requestHolds(ctx context.Context, count int) error {
+	if err := n.testnet(ctx, "stop", "--node", partnerNode); err != nil || count == 0 {
 		return err
 	}
 	file, err := n.writeLines("orders.csv", "order,amount\n", count, func(i int) string { return fmt.Sprintf("T-%d,500.00", i) })
 	if err != nil {
 		return err
 	}
-	return n.as(ctx, busyMember, "hold", "ask", "--file", file, "--partner", partner, "--currency", "CNY", "--code", "12")
+	return n.runAs(ctx, busyMember, "hold", "ask", "--file", file, "--partner", partner, "--currency", "CNY", "--code", "12")
 }
 
-// writeLines writes a file with a header and some lines, and returns its path.
+// writeLines writes a file with a header and count lines, and returns its path.
 func (n *network) writeLines(name, header string, count int, line func(i int) string) (string, error) {
 	var text strings.Builder
 	text.WriteString(header)
@@ -86,8 +88,9 @@ func (n *network) writeLines(name, header string, count int, line func(i int) st
 	return path, os.WriteFile(path, []byte(text.String()), 0o600)
 }
 
-// address returns an IP address with this first byte. Other numbers give other addresses, spread over the whole range.
+// address returns an IPv4 address in first.0.0.0/8. Consecutive numbers map to distinct addresses
+// that are spread over the whole range.
 func address(first, number int) string {
-	at := uint32(number) * 2_654_435_761 % (1 << 24)
-	return fmt.Sprintf("%d.%d.%d.%d", first, at>>16, at>>8&255, at&255)
+	host := uint32(number) * 2_654_435_761 % (1 << 24)
+	return fmt.Sprintf("%d.%d.%d.%d", first, host>>16, host>>8&255, host&255)
 }

@@ -1,5 +1,6 @@
-// Command busy measures how far a busy node falls behind while another institution imports a long list. The node has
-// answered many payments, and has hold requests for a partner whose node is down. All nodes run on this machine.
+// Command busy measures how far a busy node falls behind while another institution imports a long
+// list. The busy node has answered many payments, and has a queue of requests for a partner
+// institution whose node is down. All nodes run on this machine.
 //
 //	go build ./cmd/risknet && go run ./bench/busy ./risknet
 package main
@@ -22,11 +23,11 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// The institutions, and their nodes in a network of risknet testnet up.
+// The institutions and their nodes, as named by `risknet testnet up`.
 const (
-	importer              = "member-1"
-	busyMember, busyNode  = "member-2", "n3"
-	partner, partnersNode = "member-3", "n4"
+	importer             = "member-1"
+	busyMember, busyNode = "member-2", "n3"
+	partner, partnerNode = "member-3", "n4"
 )
 
 func main() {
@@ -38,7 +39,7 @@ func main() {
 	}
 }
 
-// network is a test network, with the files that its institutions read.
+// network is a test network. The directory dir holds the network and its input files.
 type network struct{ program, dir string }
 
 func run(ctx context.Context, args []string, out io.Writer) (err error) {
@@ -61,13 +62,14 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	if err := n.testnet(ctx, "up", "--nodes", "4"); err != nil {
 		return err
 	}
-	if err := errors.Join(n.answerPayments(ctx, *payments), n.askForHolds(ctx, *holds)); err != nil {
+	if err := errors.Join(n.answerPayments(ctx, *payments), n.requestHolds(ctx, *holds)); err != nil {
 		return err
 	}
 	return n.measure(ctx, *addresses, out)
 }
 
-// measure imports a list, and asks the busy node for the age of its data until it has the whole list.
+// measure imports a list and reports the maximum age of the busy node's data during the import. It
+// polls the node until the last address is listed.
 func (n *network) measure(ctx context.Context, addresses int, out io.Writer) error {
 	list, err := n.writeLines("list.txt", "", addresses, func(i int) string { return address(45, i) })
 	if err != nil {
@@ -82,17 +84,17 @@ func (n *network) measure(ctx context.Context, addresses int, out io.Writer) err
 		return err
 	}
 	defer busy.Close()
-	question := &client.Question{}
-	if err := question.Set("ip", address(45, addresses-1)); err != nil {
+	query := &client.Question{}
+	if err := query.Set("ip", address(45, addresses-1)); err != nil {
 		return err
 	}
-	start, oldest := time.Now(), time.Duration(0)
+	start, maxAge := time.Now(), time.Duration(0)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return n.as(ctx, importer, "list", "import", "--kind", "ip", "--yes", list) })
+	group.Go(func() error { return n.runAs(ctx, importer, "list", "import", "--kind", "ip", "--yes", list) })
 	group.Go(func() error {
 		for range time.Tick(50 * time.Millisecond) {
-			answer, err := busy.Check(ctx, question)
-			if oldest = max(oldest, time.Duration(answer.GetAgeMs())*time.Millisecond); err != nil || answer.Listed {
+			answer, err := busy.Check(ctx, query)
+			if maxAge = max(maxAge, time.Duration(answer.GetAgeMs())*time.Millisecond); err != nil || answer.Listed {
 				return err
 			}
 		}
@@ -101,7 +103,7 @@ func (n *network) measure(ctx context.Context, addresses int, out io.Writer) err
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "the import took %.1f s; the data of the busy node was at most %.2f s old\n", time.Since(start).Seconds(), oldest.Seconds())
+	_, err = fmt.Fprintf(out, "the import took %.1f s; the data of the busy node was at most %.2f s old\n", time.Since(start).Seconds(), maxAge.Seconds())
 	return err
 }
 
@@ -109,8 +111,8 @@ func (n *network) profile(institution string) string {
 	return filepath.Join(n.dir, "net", "profiles", institution+".yaml")
 }
 
-// as runs a command with the profile of an institution.
-func (n *network) as(ctx context.Context, institution string, args ...string) error {
+// runAs runs a risknet command with the profile of the given institution.
+func (n *network) runAs(ctx context.Context, institution string, args ...string) error {
 	return n.risknet(ctx, append(args, "--profile", n.profile(institution))...)
 }
 
@@ -120,10 +122,10 @@ func (n *network) testnet(ctx context.Context, verb string, args ...string) erro
 
 func (n *network) risknet(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, n.program, args...)
-	var errorText bytes.Buffer
-	cmd.Stderr = &errorText
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%s %v: %w: %s", n.program, args, err, &errorText)
+		return fmt.Errorf("%s %v: %w: %s", n.program, args, err, &stderr)
 	}
 	return nil
 }

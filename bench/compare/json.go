@@ -18,18 +18,19 @@ import (
 )
 
 const (
-	jsonClients = 50 // the same number as in the row "unary"
+	jsonClients = 50 // same as in the "unary" benchmark
 	jsonCheck   = "/risknet.v1.Checks/Check"
 )
 
-// jsonTrial measures checks as JSON over HTTPS with raw identifiers, as programs without gRPC send them. It compares
-// the node with a bare server that reads the same requests and writes the same answers.
+// jsonTrial returns the benchmark for checks sent as JSON over HTTPS with raw identifiers, which is
+// how clients without gRPC send them. The baseline is a bare server that reads the same requests
+// and writes the same responses.
 func (n *network) jsonTrial(o options) trial {
 	r := row{name: "json", what: "JSON over HTTPS, raw identifiers, 50 callers", peer: "a bare HTTPS server", unit: "checks/s", least: 10_000}
 	address := ""
 	t := inTurn(r,
-		func(ctx context.Context) (float64, error) { return n.askJSON(ctx, o, address) },
-		func(ctx context.Context) (float64, error) { return n.askJSON(ctx, o, n.nodes[0].HTTP) })
+		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, address) },
+		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, n.nodes[0].HTTP) })
 	t.prepare = func(ctx context.Context) (stop func(), err error) {
 		address, stop, err = n.startEcho(ctx, "-json")
 		return stop, err
@@ -37,20 +38,20 @@ func (n *network) jsonTrial(o options) trial {
 	return t
 }
 
-// newRequest returns a check of subjects that are not listed. The number of subjects is the same as in the other
-// rows.
+// newRequest returns the JSON body of a check whose subjects are not blacklisted. It contains as
+// many subjects as the requests of the other benchmarks.
 func newRequest() []byte {
 	kinds := []string{"device", "ip", "account", "phone", "merchant", "email"}
 	values := []string{"nobody has this", "198.51.100.7", "6222020200112233440", "+8613800138000", "nobody sells this", "nobody@example.com"}
-	var list []string
+	var subjectsJSON []string
 	for i := range subjects {
-		list = append(list, fmt.Sprintf(`{"kind":%q,"role":"payee","value":%q}`, kinds[i], values[i]))
+		subjectsJSON = append(subjectsJSON, fmt.Sprintf(`{"kind":%q,"role":"payee","value":%q}`, kinds[i], values[i]))
 	}
-	return fmt.Appendf(nil, `{"payment":{"amount":100,"currency":"CNY","phase":"in"},"subjects":[%s]}`, strings.Join(list, ","))
+	return fmt.Appendf(nil, `{"payment":{"amount":100,"currency":"CNY","phase":"in"},"subjects":[%s]}`, strings.Join(subjectsJSON, ","))
 }
 
-// askJSON returns how many checks a second a server at this address answers.
-func (n *network) askJSON(ctx context.Context, o options, address string) (float64, error) {
+// measureJSON returns the number of checks per second that the server at address answers.
+func (n *network) measureJSON(ctx context.Context, o options, address string) (float64, error) {
 	config, err := n.hubTLS()
 	if err != nil {
 		return 0, err
@@ -91,7 +92,7 @@ func post(ctx context.Context, httpClient *http.Client, url string, body []byte)
 		return err
 	}
 	answer, err := io.ReadAll(response.Body)
-	_ = response.Body.Close() // it was read to its end
+	_ = response.Body.Close() // already read in full
 	if err == nil && !bytes.Contains(answer, []byte(`"advice"`)) {
 		err = fmt.Errorf("%s: %s", response.Status, answer)
 	}
@@ -113,7 +114,7 @@ func (n *network) hubTLS() (*tls.Config, error) {
 	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}, RootCAs: pool}, nil
 }
 
-// serveJSON answers each request with the same bytes.
+// serveJSON responds to every request with answer.
 func (e *echo) serveJSON(ctx context.Context, config *tls.Config, answer []byte) error {
 	server := &http.Server{Addr: e.listen, TLSConfig: config, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {

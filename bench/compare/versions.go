@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// compareVersions measures rows of the results with two programs in turn: the program of this source and a program of
-// another version. It writes the figures for benchstat. The networks of both programs run all the time, so that a
-// slow minute of the machine affects both.
+// compareVersions runs the benchmarks alternately against a build of this source tree and against
+// the binary at otherPath. It writes the results in benchstat format. Both networks stay up
+// throughout, so that a temporary slowdown of the machine affects both.
 func compareVersions(ctx context.Context, o options, otherPath string, out io.Writer) (err error) {
 	benchmarks, err := o.benchmarks()
 	if err != nil {
@@ -47,46 +47,47 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 			}
 		}
 		for i := range 2 * o.goes {
-			side := sides[(i+i/2)%2] // the two programs take turns at being first in a pair
-			figure, err := bench.measure(ctx, side.network)
+			side := sides[(i+i/2)%2] // alternate which side runs first
+			rate, err := bench.measure(ctx, side.network)
 			if err != nil {
 				return fmt.Errorf("%s: %s: %w", side.name, bench.row, err)
 			}
-			fmt.Fprintf(out, "program: %s\nBenchmark%s 1 %.0f answers/s\n", side.name, bench.row, figure)
+			fmt.Fprintf(out, "program: %s\nBenchmark%s 1 %.0f answers/s\n", side.name, bench.row, rate)
 		}
 	}
 	return ctx.Err()
 }
 
-// benchmark is a row of the results that needs only one network, and no other product to compare with.
+// benchmark measures one row of the results table. It needs only a single network, and no
+// third-party product as a baseline.
 type benchmark struct {
 	row     string
 	prepare func(context.Context, *network) error
 	measure func(context.Context, *network) (float64, error)
 }
 
-// benchmarks returns the rows that the user has named, or all such rows if the user has named none.
+// benchmarks returns the benchmarks selected by o.rows, or all of them if o.rows is empty.
 func (o *options) benchmarks() ([]benchmark, error) {
-	known := []benchmark{}
+	all := []benchmark{}
 	for _, row := range []string{"unary", "stream", "batch", "raw"} {
-		known = append(known, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
+		all = append(all, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
 			return n.checksPerSecond(ctx, checkLoads[row], o.each)
 		}})
 	}
 	for _, depth := range []int{1, 16, 128} {
-		known = append(known, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
+		all = append(all, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
 			return errors.Join(haveRedis(ctx), n.learn(ctx, o.members))
 		}, measure: func(ctx context.Context, n *network) (float64, error) {
 			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.members, 1)
 		}})
 	}
 	if o.rows == "" {
-		return known, nil
+		return all, nil
 	}
 	var requested []benchmark
 	for name := range strings.SplitSeq(o.rows, ",") {
 		found := false
-		for _, bench := range known {
+		for _, bench := range all {
 			if bench.row == name {
 				requested, found = append(requested, bench), true
 			}
@@ -98,7 +99,7 @@ func (o *options) benchmarks() ([]benchmark, error) {
 	return requested, nil
 }
 
-// checksPerSecond returns how many checks a second the first node answers.
+// checksPerSecond returns the throughput of the first node.
 func (n *network) checksPerSecond(ctx context.Context, load client.Load, duration time.Duration) (float64, error) {
 	load.Duration, load.Subjects = duration, subjects
 	result, err := n.client.Load(ctx, load)

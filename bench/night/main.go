@@ -1,6 +1,7 @@
-// Command night measures the imports of a list that arrives every night: the first import, an import
-// without changes, one with a newer source date, and one that lifts every listing. Each program gets
-// three nodes of its own on this machine, and the programs take turns at each step.
+// Command night measures the nightly import of a list in four cases: the first import, an import
+// without changes, an import with a newer source date, and an import that removes every entry. Each
+// risknet binary runs a separate three-node network on this machine. The binaries take turns at
+// each step.
 //
 //	go build ./cmd/risknet && go run ./bench/night --addresses 1000000 ./risknet [OTHER-RISKNET …]
 package main
@@ -32,13 +33,13 @@ func main() {
 	}
 }
 
-// steps are the imports, in their order. The field day is the age of the list in days. The field counted names the
-// number in the import's result that must be the number of addresses.
+// steps lists the imports in order. After each import, the field resultKey of its JSON output must
+// equal the number of addresses.
 var steps = []struct {
-	name    string
-	day     int
-	sync    bool // with an empty file and --sync
-	counted string
+	name      string
+	ageDays   int
+	sync      bool // import an empty file with --sync
+	resultKey string
 }{{"new", 2, false, "accepted"}, {"unchanged", 2, false, "unchanged"}, {"renewed", 1, false, "extended"}, {"lifted", 1, true, "lifted"}}
 
 func run(ctx context.Context, args []string, out io.Writer) (err error) {
@@ -81,58 +82,58 @@ func measure(ctx context.Context, dir string, count int, networks []*network, ou
 	for _, step := range steps {
 		for _, n := range networks {
 			args := []string{"--profile", filepath.Join(n.dir, "profiles", "member-1.yaml"), "--output", "json",
-				"list", "import", "--kind", "ip", "--yes", "--source-date", time.Now().AddDate(0, 0, -step.day).Format(time.DateOnly)}
+				"list", "import", "--kind", "ip", "--yes", "--source-date", time.Now().AddDate(0, 0, -step.ageDays).Format(time.DateOnly)}
 			if step.sync {
 				args = append(args, "--sync", filepath.Join(dir, "empty", listName))
 			} else {
 				args = append(args, filepath.Join(dir, listName))
 			}
-			start, cpuBefore := time.Now(), n.cpu()
+			start, cpuBefore := time.Now(), n.cpuSeconds()
 			output, err := n.risknet(ctx, args...)
 			if err != nil {
 				return fmt.Errorf("%s: %w", step.name, err)
 			}
 			var counts map[string]any
-			if err := json.Unmarshal(output, &counts); err != nil || counts[step.counted] != float64(count) {
-				return fmt.Errorf("%s: not all %d addresses are %s: %s", step.name, count, step.counted, output)
+			if err := json.Unmarshal(output, &counts); err != nil || counts[step.resultKey] != float64(count) {
+				return fmt.Errorf("%s: not all %d addresses are %s: %s", step.name, count, step.resultKey, output)
 			}
-			fmt.Fprintf(table, "%s\t%s\t%.1f\t%.1f\n", n.program, step.name, time.Since(start).Seconds(), n.cpu()-cpuBefore)
+			fmt.Fprintf(table, "%s\t%s\t%.1f\t%.1f\n", n.program, step.name, time.Since(start).Seconds(), n.cpuSeconds()-cpuBefore)
 		}
 	}
 	return table.Flush()
 }
 
-// network is the test network of one program.
+// network is the test network of one risknet binary.
 type network struct{ program, dir string }
 
 func (n *network) risknet(ctx context.Context, args ...string) (output []byte, err error) {
 	cmd := exec.CommandContext(ctx, n.program, args...)
-	var errorText bytes.Buffer
-	cmd.Stderr = &errorText
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	if output, err = cmd.Output(); err != nil {
-		err = fmt.Errorf("%s %s: %w: %s", n.program, args[0], err, &errorText)
+		err = fmt.Errorf("%s %s: %w: %s", n.program, args[0], err, &stderr)
 	}
 	return output, err
 }
 
-// listName is the file name of the full list and of the empty one. They have the same name, because
-// --sync lifts only the listings of a list with that name.
+// listName is the file name of both the full list and the empty list. The names must match, because
+// --sync removes only entries that were imported under the same name.
 const listName = "list.txt"
 
-// writeLists writes the full list and the empty one. The addresses are spread over 45.0.0.0/8.
+// writeLists writes the full list and the empty list. The addresses are spread over 45.0.0.0/8.
 func writeLists(dir string, count int) error {
 	var text strings.Builder
 	for i := range uint32(count) {
-		at := i * 2_654_435_761 % (1 << 24)
-		fmt.Fprintf(&text, "45.%d.%d.%d\n", at>>16, at>>8&255, at&255)
+		host := i * 2_654_435_761 % (1 << 24)
+		fmt.Fprintf(&text, "45.%d.%d.%d\n", host>>16, host>>8&255, host&255)
 	}
 	return errors.Join(os.WriteFile(filepath.Join(dir, listName), []byte(text.String()), 0o600),
 		os.Mkdir(filepath.Join(dir, "empty"), 0o700), os.WriteFile(filepath.Join(dir, "empty", listName), nil, 0o600))
 }
 
-// cpu returns the CPU time that the network's nodes have used. On a busy machine, the CPU time is more reliable than
-// the elapsed time. The result is zero on systems without /proc.
-func (n *network) cpu() (seconds float64) {
+// cpuSeconds returns the CPU time used by the network's nodes, or zero on systems without /proc. On
+// a busy machine, CPU time is more reliable than elapsed time.
+func (n *network) cpuSeconds() (seconds float64) {
 	processes, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range processes {
 		command, err := os.ReadFile(path)

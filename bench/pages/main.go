@@ -1,11 +1,12 @@
-// Command pages measures how long the pages of risknet console take, with a running network:
+// Command pages measures the response times of the risknet console on a running network:
 //
 //	go build ./cmd/risknet && go run ./bench/pages --dir NET --profile hub ./risknet
 //
-// NET is the directory of a `risknet testnet up`. The command reads each page in the menu of the profile, and searches
-// for an order and a phone. For each page, it prints the time of the first request, the times of the others, and the
-// CPU time of the console and the nodes together. The first page is the start page, right after the console has
-// started. On a busy machine, the CPU time is more reliable than the other times.
+// NET is the directory created by `risknet testnet up`. The command requests each page in the
+// profile's menu, and searches for an order and a phone number. For each page, it prints the first,
+// median and slowest response time, and the combined CPU time of the console and the nodes. The
+// start page is requested first, right after the console starts. On a busy machine, CPU time is
+// more reliable than response time.
 package main
 
 import (
@@ -61,21 +62,21 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	}
 	defer console.Wait() //nolint:errcheck // it is killed
 	defer stop()
-	var opened struct {
+	var consoleInfo struct {
 		Link  string
 		Pages []string
 	}
-	if err := json.NewDecoder(output).Decode(&opened); err != nil {
+	if err := json.NewDecoder(output).Decode(&consoleInfo); err != nil {
 		return fmt.Errorf("the console gives no link: %w", err)
 	}
-	pages := append(opened.Pages, searchFor+"4200002817202600576", searchFor+"13800138000")
-	return measure(opened.Link, *dir, console.Process.Pid, *requests, append(pages, strings.Fields(*extraPages)...), out)
+	pages := append(consoleInfo.Pages, searchPrefix+"4200002817202600576", searchPrefix+"13800138000")
+	return measure(consoleInfo.Link, *dir, console.Process.Pid, *requests, append(pages, strings.Fields(*extraPages)...), out)
 }
 
-// searchFor is the prefix of a row that measures a search instead of a page.
-const searchFor = "search for "
+// searchPrefix marks an entry in the list of pages as a search query.
+const searchPrefix = "search for "
 
-func measure(link, dir string, console, requests int, pages []string, out io.Writer) error {
+func measure(link, dir string, consolePID, requests int, pages []string, out io.Writer) error {
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		return err
@@ -88,32 +89,32 @@ func measure(link, dir string, console, requests int, pages []string, out io.Wri
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table, "page\tfirst, ms\tmedian, ms\tslowest, ms\tCPU a page, ms")
 	for _, page := range pages {
-		cpuBefore := cpu(dir, console)
+		cpuBefore := cpuSeconds(dir, consolePID)
 		durations, err := requestPage(requests, func() (*http.Response, error) {
-			if query, isSearch := strings.CutPrefix(page, searchFor); isSearch {
+			if query, isSearch := strings.CutPrefix(page, searchPrefix); isSearch {
 				return browser.PostForm(root+"search", url.Values{"q": {query}})
 			}
 			return browser.Get(root + page)
 		})
-		if err != nil { // for example, the hub's console has no alerts of a member
+		if err != nil { // e.g. a member's page that the hub does not have
 			fmt.Fprintf(table, "%s\t%v\n", page, err)
 			continue
 		}
 		first := durations[0]
 		slices.Sort(durations)
-		fmt.Fprintf(table, "%s\t%.0f\t%.0f\t%.0f\t%.0f\n", page, first, durations[requests/2], durations[requests-1], (cpu(dir, console)-cpuBefore)*1000/float64(requests))
+		fmt.Fprintf(table, "%s\t%.0f\t%.0f\t%.0f\t%.0f\n", page, first, durations[requests/2], durations[requests-1], (cpuSeconds(dir, consolePID)-cpuBefore)*1000/float64(requests))
 	}
 	return table.Flush()
 }
 
-// requestPage requests a page several times, and returns the time of each request in milliseconds.
+// requestPage calls get repeatedly and returns the duration of each request in milliseconds.
 func requestPage(requests int, get func() (*http.Response, error)) (durations []float64, err error) {
 	for range requests {
-		began := time.Now()
+		start := time.Now()
 		if err := discardBody(get()); err != nil {
 			return nil, err
 		}
-		durations = append(durations, float64(time.Since(began).Microseconds())/1000)
+		durations = append(durations, float64(time.Since(start).Microseconds())/1000)
 	}
 	return durations, nil
 }
@@ -130,14 +131,14 @@ func discardBody(response *http.Response, err error) error {
 	return err
 }
 
-// cpu returns the CPU seconds that the console and the network's nodes have used. It is zero on
-// systems without /proc.
-func cpu(dir string, console int) (seconds float64) {
+// cpuSeconds returns the CPU time used by the console and the network's nodes, or zero on systems
+// without /proc.
+func cpuSeconds(dir string, consolePID int) (seconds float64) {
 	processes, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range processes {
 		command, err := os.ReadFile(path)
 		process := filepath.Dir(path)
-		if err != nil || filepath.Base(process) != strconv.Itoa(console) && !bytes.Contains(command, []byte(filepath.Join(dir, "nodes"))) {
+		if err != nil || filepath.Base(process) != strconv.Itoa(consolePID) && !bytes.Contains(command, []byte(filepath.Join(dir, "nodes"))) {
 			continue
 		}
 		stat, err := os.ReadFile(filepath.Join(process, "stat"))

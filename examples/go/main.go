@@ -1,10 +1,11 @@
-// Command go asks risknet before each authorization.
+// Command go checks each payment with risknet before authorization.
 //
 //	echo T-1 9900 0102/4711 | go run ./examples/go TLS NODE [NODE]
 //
-// TLS is a directory with ca.pem, tls.pem and tls.key. NODE is the address of a node of your
-// institution (listen.http). Each line of the input is a payment: transaction id, amount in fen,
-// merchant. docs/integrating.md explains the other fields, and what to do after each answer.
+// TLS is a directory that contains ca.pem, tls.pem and tls.key. NODE is the listen.http address of
+// one of your institution's nodes. Each input line is a payment: transaction id, amount in fen
+// (0.01 CNY), merchant. See docs/integrating.md for the other fields and for how to handle each
+// answer.
 package main
 
 import (
@@ -18,19 +19,19 @@ import (
 	"github.com/risknet/risknet/ask"
 )
 
-// deadline is how long an authorization can wait for an answer, whichever node gives it.
+// deadline is the total time an authorization may wait for an answer, across all nodes.
 const deadline = time.Second
 
 func main() {
 	if len(os.Args) < 3 {
 		log.Fatal("usage: go run ./examples/go TLS NODE [NODE]")
 	}
-	tls := os.Args[1]
+	tlsDir := os.Args[1]
 	node, err := ask.New(ask.Config{
 		Nodes:       os.Args[2:],
-		CA:          filepath.Join(tls, "ca.pem"),
-		Certificate: filepath.Join(tls, "tls.pem"),
-		Key:         filepath.Join(tls, "tls.key"),
+		CA:          filepath.Join(tlsDir, "ca.pem"),
+		Certificate: filepath.Join(tlsDir, "tls.pem"),
+		Key:         filepath.Join(tlsDir, "tls.key"),
 	})
 	if err != nil {
 		log.Fatal(err)
@@ -53,7 +54,7 @@ func check(node *ask.Client, transaction string, fen int64, merchant string) str
 		TransactionID: transaction, Amount: fen, Currency: "CNY",
 		Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
 	})
-	if err != nil { // no answer is never an allow
+	if err != nil { // never treat a failed check as "allow"
 		return fmt.Sprintf("step_up, because %v", err)
 	}
 	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)

@@ -29,14 +29,15 @@ const (
 	overLimit      = "61" // 超出金额限制
 )
 
-// host authorizes payments. It asks a node of risknet first, and then the institution's own systems.
+// host authorizes payments. It consults a risknet node first, and then the institution's existing
+// systems.
 type host struct {
 	node    *ask.Client
-	systems *ownSystems
+	systems *backend
 }
 
-// answer is called for each message that arrives.
-func (h *host) answer(c *connection.Connection, request *iso8583.Message) {
+// handleMessage responds to an incoming message.
+func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Message) {
 	messageType, err := request.GetMTI()
 	if err != nil || len(messageType) != 4 || (messageType[2]-'0')%2 == 1 {
 		log.Printf("message type %q: is no request, so it has no answer", messageType)
@@ -53,27 +54,27 @@ func (h *host) answer(c *connection.Connection, request *iso8583.Message) {
 	default:
 		v = h.decide(&p)
 	}
-	answer, err := reply(messageType, &p, v)
+	response, err := newResponse(messageType, &p, v)
 	if err == nil {
-		err = c.Reply(answer)
+		err = conn.Reply(response)
 	}
 	if err != nil {
 		log.Printf("%q: the answer %s could not be sent: %v", p.Reference, v.Code, err)
 	}
 }
 
-// decide asks risknet about a payment. An answer of risknet alone never approves a payment. If risknet lets the payment
-// pass, the institution's own systems decide as before.
+// decide checks a payment with risknet. Risknet alone never approves a payment: if it does not
+// object, the institution's existing systems decide.
 func (h *host) decide(p *payment) verdict {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	answer, err := h.node.Check(ctx, p.nodeRequest())
-	if err != nil { // no answer is never an approval
+	if err != nil { // never approve if the check fails
 		log.Printf("%q: step_up, because %v", p.Reference, err)
 		return verdict{Code: verifyPayer}
 	}
 	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.Unenforced)
-	if answer.Unenforced { // the institution is not live yet
+	if answer.Unenforced { // the institution is not live yet, so ignore the advice
 		return h.systems.authorize(p)
 	}
 	switch answer.Advice {
@@ -85,7 +86,8 @@ func (h *host) decide(p *payment) verdict {
 		}
 		return h.systems.authorize(p)
 	case ask.DelaySettlement, ask.HoldFunds:
-		// Tell the settlement system before authorizing. Otherwise, after a crash here, the merchant could be paid.
+		// Notify the settlement system before authorizing. In the opposite order, a crash between
+		// the two steps could let the merchant be paid.
 		if err := h.systems.withhold(p, answer.Advice); err != nil {
 			log.Printf("%q: the settlement system was not told: %v", p.Reference, err)
 			return verdict{Code: verifyPayer}
@@ -93,27 +95,29 @@ func (h *host) decide(p *payment) verdict {
 		return h.systems.authorize(p)
 	case ask.Deny:
 		return verdict{Code: suspectedFraud}
-	default: // step_up, and advice of later versions
+	default: // step_up, or advice added in a later version
 		return verdict{Code: verifyPayer}
 	}
 }
 
-// ownSystems stands for your institution's existing systems. Replace its methods by calls to them.
-type ownSystems struct {
+// backend is a stand-in for your institution's existing systems. Replace its methods with real
+// calls.
+type backend struct {
 	settlement io.Writer
 }
 
-// authorize decides without risknet. In this example, each card has 5,000 yuan and no other currency.
-func (o *ownSystems) authorize(p *payment) verdict {
+// authorize is the institution's usual authorization. In this example, every card has a balance of
+// 5,000 yuan and no other currency.
+func (b *backend) authorize(p *payment) verdict {
 	if p.Currency != "156" || p.Amount > 500_000 {
 		return verdict{Code: noFunds}
 	}
 	return verdict{Code: approved, Authorization: fmt.Sprintf("%06s", p.Trace)}
 }
 
-// withhold tells the settlement system to pay the merchant later (delay_settlement), or not before
-// the case is decided (hold_funds).
-func (o *ownSystems) withhold(p *payment, advice ask.Advice) error {
-	_, err := fmt.Fprintf(o.settlement, "%q,%s\n", p.Reference, advice)
+// withhold instructs the settlement system to delay the merchant's payout (delay_settlement), or to
+// hold it until the case is decided (hold_funds).
+func (b *backend) withhold(p *payment, advice ask.Advice) error {
+	_, err := fmt.Fprintf(b.settlement, "%q,%s\n", p.Reference, advice)
 	return err
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/ask"
 )
 
-// goodMerchant is the number of a merchant without an exception, which is the institution's own advice about an
-// identifier. Each merchant in merchantByAdvice has an exception.
+// For each merchant in merchantByAdvice, the test overrides the node's advice. There is no override
+// for goodMerchant.
 const (
 	goodMerchant = "000000000004711"
 	acquirerCode = "48021000"
@@ -32,37 +32,37 @@ func TestEachAnswerHasItsResponseCode(t *testing.T) {
 		n.run("member-1", "override", "put", "--kind", "merchant", "--advice", advice, "--expires", "1h", "--comment", "test", acquirerCode+"/"+merchant)
 	}
 	h, terminal := startHost(t, n)
-	for _, pay := range []struct {
+	for _, tc := range []struct {
 		name, merchant string
 		fen            int64
 		code           string
-		withheld       string
+		wantWithheld   string
 	}{
 		{"allow", goodMerchant, 9900, approved, ""},
 		{"allow, but the card has no money", goodMerchant, 600_000, noFunds, ""},
 		{"observe", merchantByAdvice["observe"], 9900, approved, ""},
 		{"step_up", merchantByAdvice["step_up"], 9900, verifyPayer, ""},
-		{"limit, and less", merchantByAdvice["limit"], 9900, approved, ""},
-		{"limit, and more", merchantByAdvice["limit"], maxLimitedAmount + 1, overLimit, ""},
+		{"limit, amount below it", merchantByAdvice["limit"], 9900, approved, ""},
+		{"limit, amount above it", merchantByAdvice["limit"], maxLimitedAmount + 1, overLimit, ""},
 		{"delay_settlement", merchantByAdvice["delay_settlement"], 9900, approved, "delay_settlement"},
 		{"hold_funds", merchantByAdvice["hold_funds"], 9900, approved, "hold_funds"},
 		{"deny", merchantByAdvice["deny"], 9900, suspectedFraud, ""},
 	} {
-		t.Run(pay.name, func(t *testing.T) {
-			reference, answer := terminal.pay(t, pay.merchant, pay.fen)
-			if answer.Code != pay.code || (answer.Authorization != "") != (pay.code == approved) {
-				t.Errorf("the answer is %+v, want %s", answer, pay.code)
+		t.Run(tc.name, func(t *testing.T) {
+			reference, answer := terminal.pay(t, tc.merchant, tc.fen)
+			if answer.Code != tc.code || (answer.Authorization != "") != (tc.code == approved) {
+				t.Errorf("got %+v, want %s", answer, tc.code)
 			}
-			if note := h.settlementNote(t, reference); note != pay.withheld {
-				t.Errorf("the settlement system was told %q, want %q", note, pay.withheld)
+			if got := h.settlementAdvice(t, reference); got != tc.wantWithheld {
+				t.Errorf("the settlement system was told %q, want %q", got, tc.wantWithheld)
 			}
 		})
 	}
 	t.Run("hold_funds, and the settlement system is down", func(t *testing.T) {
 		defer func(system *os.File) { h.systems.settlement = system }(h.settlement)
-		h.systems.settlement = downFile(t)
+		h.systems.settlement = unwritableFile(t)
 		if _, answer := terminal.pay(t, merchantByAdvice["hold_funds"], 9900); answer.Code != verifyPayer {
-			t.Errorf("the answer is %+v, want %s", answer, verifyPayer)
+			t.Errorf("got %+v, want %s", answer, verifyPayer)
 		}
 	})
 	t.Run("a stale answer", func(t *testing.T) {
@@ -75,33 +75,33 @@ func TestEachAnswerHasItsResponseCode(t *testing.T) {
 	})
 	t.Run("an institution that is not live", func(t *testing.T) {
 		n.run("hub", "institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-		terminal.payUntil(t, merchantByAdvice["deny"], approved) // its own systems decide
+		terminal.payUntil(t, merchantByAdvice["deny"], approved) // the backend decides
 		if _, answer := terminal.pay(t, merchantByAdvice["deny"], 600_000); answer.Code != noFunds {
-			t.Errorf("the answer is %+v, want %s", answer, noFunds)
+			t.Errorf("got %+v, want %s", answer, noFunds)
 		}
 	})
 	t.Run("no answer in time", func(t *testing.T) {
 		n.run("hub", "testnet", "pause", "--dir", "net", "--node", "n2")
 		n.run("hub", "testnet", "kill", "--dir", "net", "--node", "n3")
 		if _, answer := terminal.pay(t, goodMerchant, 9900); answer.Code != verifyPayer {
-			t.Errorf("the answer is %+v, want %s", answer, verifyPayer)
+			t.Errorf("got %+v, want %s", answer, verifyPayer)
 		}
 		n.run("hub", "testnet", "resume", "--dir", "net", "--node", "n2")
 	})
 }
 
 func TestInvalidRequestsAreRefused(t *testing.T) {
-	_, terminal := startHost(t, nil) // no node is asked
-	for _, request := range []struct{ name, messageType, amount, processing, code string }{
-		{"an amount that is no number", "0100", "99.00", "000000", badFormat},
+	_, terminal := startHost(t, nil) // these requests never reach a node
+	for _, tc := range []struct{ name, messageType, amount, processing, code string }{
+		{"a non-numeric amount", "0100", "99.00", "000000", badFormat},
 		{"no amount", "0100", "", "000000", badFormat},
 		{"a reversal", "0400", "000000009900", "000000", notSupported},
 		{"a refund", "0100", "000000009900", "200000", notSupported},
 	} {
-		t.Run(request.name, func(t *testing.T) {
+		t.Run(tc.name, func(t *testing.T) {
 			message := iso8583.NewMessage(spec)
-			message.MTI(request.messageType)
-			for element, value := range map[int]string{3: request.processing, 4: request.amount, 11: "000001", 37: "000000000001"} {
+			message.MTI(tc.messageType)
+			for element, value := range map[int]string{3: tc.processing, 4: tc.amount, 11: "000001", 37: "000000000001"} {
 				if value == "" {
 					continue
 				}
@@ -109,8 +109,8 @@ func TestInvalidRequestsAreRefused(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if answer := terminal.send(t, message); answer.Code != request.code {
-				t.Errorf("the answer is %+v, want %s", answer, request.code)
+			if answer := terminal.send(t, message); answer.Code != tc.code {
+				t.Errorf("got %+v, want %s", answer, tc.code)
 			}
 		})
 	}
@@ -126,7 +126,7 @@ func TestZeroAmountIsRead(t *testing.T) {
 	if err != nil || p.Amount != 0 {
 		t.Errorf("read %+v (%v)", p, err)
 	}
-	if answer, err := reply("0100", &p, verdict{Code: approved}); err != nil || answer.GetFields()[4] == nil {
+	if answer, err := newResponse("0100", &p, verdict{Code: approved}); err != nil || answer.GetFields()[4] == nil {
 		t.Errorf("the answer has no amount (%v)", err)
 	}
 }
@@ -150,7 +150,7 @@ func TestPaymentIsConvertedForNode(t *testing.T) {
 	want := ask.Payment{TransactionID: "000000000001", Amount: 9900, Currency: "CNY", MCC: "5411", Country: "CN", Subjects: []ask.Subject{
 		ask.Payer("card", "6222020000000000"), ask.Payee("merchant", "48021000/8984403581201"), ask.Payee("terminal", "48021000/T17")}}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("the question is\n%+v, want\n%+v", got, want)
+		t.Errorf("got\n%+v, want\n%+v", got, want)
 	}
 }
 
@@ -167,7 +167,7 @@ func startHost(t *testing.T, n *testNetwork) (*testHost, *terminal) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = settlement.Close() })
-	h := &testHost{host: &host{systems: &ownSystems{settlement: settlement}}, settlement: settlement}
+	h := &testHost{host: &host{systems: &backend{settlement: settlement}}, settlement: settlement}
 	if n != nil {
 		if h.node, err = ask.Open(filepath.Join(n.dir, "net", "profiles", "member-1.yaml")); err != nil {
 			t.Fatal(err)
@@ -180,7 +180,7 @@ func startHost(t *testing.T, n *testNetwork) (*testHost, *terminal) {
 	}
 	t.Cleanup(func() { _ = listener.Close() })
 	go func() { _ = serve(listener, h.host) }() // until the listener is closed
-	c, err := connection.New(listener.Addr().String(), spec, readLength, writeLength, connection.SendTimeout(patience))
+	c, err := connection.New(listener.Addr().String(), spec, readLength, writeLength, connection.SendTimeout(waitTimeout))
 	if err == nil {
 		err = c.Connect()
 	}
@@ -191,8 +191,8 @@ func startHost(t *testing.T, n *testNetwork) (*testHost, *terminal) {
 	return h, &terminal{connection: c}
 }
 
-// settlementNote returns the settlement system's note about a payment.
-func (h *testHost) settlementNote(t *testing.T, reference string) string {
+// settlementAdvice returns the advice that the settlement system received for a payment, if any.
+func (h *testHost) settlementAdvice(t *testing.T, reference string) string {
 	t.Helper()
 	text, err := os.ReadFile(h.settlement.Name())
 	if err != nil {
@@ -203,8 +203,8 @@ func (h *testHost) settlementNote(t *testing.T, reference string) string {
 	return advice
 }
 
-// downFile returns a file that cannot be written.
-func downFile(t *testing.T) *os.File {
+// unwritableFile returns a file on which every write fails.
+func unwritableFile(t *testing.T) *os.File {
 	t.Helper()
 	file, err := os.Open(os.DevNull)
 	if err != nil {
@@ -219,7 +219,7 @@ type terminal struct {
 	payments   int
 }
 
-// pay sends a request, and returns its reference and the answer.
+// pay sends an authorization request, and returns its reference number and the response.
 func (c *terminal) pay(t *testing.T, merchant string, fen int64) (string, verdict) {
 	t.Helper()
 	c.payments++
@@ -243,21 +243,21 @@ func (c *terminal) send(t *testing.T, message *iso8583.Message) (answer verdict)
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, _ := message.GetMTI()
-	if answered, _ := response.GetMTI(); answered != asked[:2]+"1"+asked[3:] {
-		t.Errorf("%s was answered with %s", asked, answered)
+	requestType, _ := message.GetMTI()
+	if responseType, _ := response.GetMTI(); responseType != requestType[:2]+"1"+requestType[3:] {
+		t.Errorf("%s was answered with %s", requestType, responseType)
 	}
 	return answer
 }
 
-// payUntil pays until the network has noticed a change.
+// payUntil repeats a payment until the response has the given code.
 func (c *terminal) payUntil(t *testing.T, merchant, code string) {
 	t.Helper()
 	var answer verdict
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for giveUpAt := time.Now().Add(waitTimeout); time.Now().Before(giveUpAt); time.Sleep(50 * time.Millisecond) {
 		if _, answer = c.pay(t, merchant, 9900); answer.Code == code {
 			return
 		}
 	}
-	t.Fatalf("the answer is %+v, want %s", answer, code)
+	t.Fatalf("got %+v, want %s", answer, code)
 }

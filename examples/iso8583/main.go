@@ -1,13 +1,12 @@
-// Command iso8583 authorizes card payments. It reads requests (ISO 8583, message type 0100), asks
-// risknet before it authorizes a payment, and answers with message type 0110.
+// Command iso8583 authorizes card payments. It reads ISO 8583 requests (message type 0100), checks
+// each payment with risknet, and responds with message type 0110.
 //
 //	go run . PROFILE LISTEN
 //
-// PROFILE is the profile of your institution, as for the command risknet. LISTEN is an address such
-// as 127.0.0.1:8583. Each message begins with its length in two bytes.
-//
-// The messages are in ASCII. If your card scheme has another format, replace spec (message.go) and
-// the two functions for the length. README.md has the response code for each answer of risknet.
+// PROFILE is your institution's profile file, the same file that the risknet command uses. LISTEN
+// is an address such as 127.0.0.1:8583. Messages are in ASCII, with a two-byte length prefix. If
+// your card scheme uses a different format, replace spec (message.go), readLength and writeLength.
+// README.md maps risknet's answers to response codes.
 package main
 
 import (
@@ -37,10 +36,11 @@ func main() {
 		log.Fatal(err)
 	}
 	log.Printf("waiting for requests at %s", listener.Addr())
-	log.Fatal(serve(listener, &host{node: node, systems: &ownSystems{settlement: os.Stdout}}))
+	log.Fatal(serve(listener, &host{node: node, systems: &backend{settlement: os.Stdout}}))
 }
 
-// serve answers each message in a separate goroutine, so a slow answer does not delay others.
+// serve accepts connections. Each message is handled in a separate goroutine, so a slow check does
+// not delay other payments.
 func serve(listener net.Listener, h *host) error {
 	for {
 		conn, err := listener.Accept()
@@ -48,7 +48,7 @@ func serve(listener net.Listener, h *host) error {
 			return err
 		}
 		_, err = connection.NewFrom(conn, spec, readLength, writeLength,
-			connection.InboundMessageHandler(h.answer), connection.ErrorHandler(logError))
+			connection.InboundMessageHandler(h.handleMessage), connection.ErrorHandler(logError))
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func logError(err error) {
 	switch {
 	case errors.As(err, &unpackErr):
 		log.Printf("data element %s: a message could not be read, and has no answer; compare it with spec (message.go)", unpackErr.FieldID)
-	case !errors.Is(err, io.EOF): // the other side has closed the connection
+	case !errors.Is(err, io.EOF): // EOF means that the peer closed the connection
 		log.Print(err)
 	}
 }

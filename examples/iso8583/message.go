@@ -17,16 +17,16 @@ import (
 	"golang.org/x/text/language"
 )
 
-// spec describes the messages: ISO 8583:1987 in ASCII. The library's own specification expects a
-// second bitmap in each message. A real one has it only for data elements from 65 on.
+// spec is the message format: ISO 8583:1987 in ASCII. The library's default expects a secondary
+// bitmap in every message. Real messages include it only if they use data element 65 or higher.
 var spec = func() *iso8583.MessageSpec {
 	fields := maps.Clone(specs.Spec87ASCII.Fields)
 	fields[1] = field.NewBitmap(&field.Spec{Description: "Bitmap", Enc: encoding.BytesToASCIIHex, Pref: prefix.Hex.Fixed})
 	return &iso8583.MessageSpec{Name: specs.Spec87ASCII.Name, Fields: fields}
 }()
 
-// payment has the data elements that the answer repeats from the request. The answer must not repeat other data
-// elements, such as the PIN and the magnetic stripe.
+// payment holds the data elements that the response echoes from the request. Other data elements,
+// such as the PIN and the magnetic stripe, must not be echoed.
 type payment struct {
 	Card         string `iso8583:"2"`
 	Processing   string `iso8583:"3"`
@@ -42,11 +42,12 @@ type payment struct {
 	Terminal     string `iso8583:"41"`
 	Merchant     string `iso8583:"42"`
 	Currency     string `iso8583:"49"` // ISO 4217 numeric
-	// Amount is in minor units. It is the last field, because reading ends with the first bad one.
+	// Amount is in minor units. Unmarshal stops at the first invalid field, so Amount comes last:
+	// the other fields can then be echoed even if the amount is invalid.
 	Amount int64 `iso8583:"4,keepzero"`
 }
 
-// readPayment reads a request. After an error, the payment has the data elements that could be read.
+// readPayment parses a request. On error, p holds the data elements parsed so far.
 func readPayment(request *iso8583.Message) (p payment, err error) {
 	_, hasAmount := request.GetFields()[4]
 	if text, _ := request.GetString(4); hasAmount && text == "" { // the library removes leading zeros
@@ -63,23 +64,22 @@ func readPayment(request *iso8583.Message) (p payment, err error) {
 	return p, nil
 }
 
-// isPurchase reports whether this is a payment, and not a refund, an inquiry or something else. It restores the leading
-// zeros of the processing code, which the library has removed.
+// isPurchase reports whether the processing code starts with 00, which excludes refunds, inquiries
+// and the like. The library strips leading zeros, so the code is padded first.
 func (p *payment) isPurchase() bool {
 	return strings.HasPrefix(fmt.Sprintf("%06s", p.Processing), "00")
 }
 
-// currencies are the currencies in which this host authorizes payments.
+// currencies maps the numeric ISO 4217 codes that this host supports to alphabetic codes.
 var currencies = map[string]string{"156": "CNY", "344": "HKD", "446": "MOP", "840": "USD"}
 
-// nodeRequest returns the payment in the form of package ask, for the node. It has no time, because the payment is
-// made now.
+// nodeRequest converts the payment to a risknet request. It leaves the time unset, which means now.
 func (p *payment) nodeRequest() ask.Payment {
 	acquirer := p.Acquirer
-	if len(acquirer) == 11 { // some hosts add zeros to UnionPay's codes of 8 digits
+	if len(acquirer) == 11 { // some hosts zero-pad UnionPay's 8-digit codes
 		acquirer = strings.TrimPrefix(acquirer, "000")
 	}
-	question := ask.Payment{
+	request := ask.Payment{
 		TransactionID: p.Reference, Amount: p.Amount, Currency: cmp.Or(currencies[p.Currency], p.Currency), MCC: p.Category,
 		Subjects: []ask.Subject{
 			ask.Payer("card", p.Card),
@@ -89,20 +89,20 @@ func (p *payment) nodeRequest() ask.Payment {
 	}
 	if code, err := strconv.Atoi(p.Country); err == nil {
 		if country, err := language.EncodeM49(code); err == nil {
-			question.Country = country.String()
+			request.Country = country.String()
 		}
 	}
-	return question
+	return request
 }
 
-// verdict has the data elements that the answer adds.
+// verdict holds the data elements that the response adds.
 type verdict struct {
 	Authorization string `iso8583:"38"` // only for approved payments
 	Code          string `iso8583:"39"`
 }
 
-// reply returns the answer to a request. For a request of type 0100, its type is 0110.
-func reply(messageType string, p *payment, v verdict) (*iso8583.Message, error) {
+// newResponse builds the response to a request. For example, type 0100 is answered with type 0110.
+func newResponse(messageType string, p *payment, v verdict) (*iso8583.Message, error) {
 	message := iso8583.NewMessage(spec)
 	message.MTI(messageType[:2] + string(messageType[2]+1) + messageType[3:])
 	if err := message.Marshal(p); err != nil {

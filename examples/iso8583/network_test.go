@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// patience is the time limit for an answer on a busy machine.
-const patience = time.Minute
+// waitTimeout is generous, to allow for a busy machine.
+const waitTimeout = time.Minute
 
-// testNetwork has a node of the hub and two nodes of member-1, each in its own process.
+// testNetwork consists of one node of the institution "hub" and two nodes of "member-1". Each node
+// is a separate process.
 type testNetwork struct {
 	t       *testing.T
 	dir     string
-	program string // risknet
+	program string // path of the risknet binary
 }
 
 // startNetwork builds risknet from the module version in go.mod, and starts a network.
@@ -31,12 +32,12 @@ func startNetwork(t *testing.T) *testNetwork {
 	return n
 }
 
-// run runs a command of risknet with an institution's profile.
+// run runs a risknet command with an institution's profile.
 func (n *testNetwork) run(institution string, args ...string) {
 	n.t.Helper()
 	command := exec.Command(n.program, args...)
 	command.Dir = n.dir
-	// A node that is cut off says so after two seconds, not thirty.
+	// Make an isolated node report stale data after two seconds instead of thirty.
 	command.Env = append(os.Environ(), "RISKNET_NODE_STALE_MAX_AGE=2s")
 	if institution != "" {
 		command.Env = append(command.Env, "RISKNET_PROFILE="+filepath.Join(n.dir, "net", "profiles", institution+".yaml"))
@@ -53,7 +54,7 @@ func (n *testNetwork) output(command *exec.Cmd) string {
 	return string(out)
 }
 
-// reporter returns an institution's reporting id.
+// reporter returns the id under which an institution submits reports.
 func (n *testNetwork) reporter(institution string) string {
 	n.t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.dir, "net", "profiles", institution+".yaml"))
