@@ -9,10 +9,9 @@ import (
 	"testing"
 )
 
-// FuzzArchive changes a byte of a backup, or cuts off its end. ReadArchive must refuse the damaged
-// backup and leave no files behind, or find the same state as in the original. The checksum of the
-// backup is computed again after the change. Otherwise ReadArchive would find only the wrong
-// checksum, and its other checks would not run.
+// FuzzArchive corrupts one byte of a backup or truncates it. ReadArchive must either reject the
+// backup and leave no files behind, or restore the original state. The test recomputes the backup's
+// checksum after the change, so that ReadArchive reaches its other checks.
 func FuzzArchive(f *testing.F) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2)
@@ -36,13 +35,13 @@ func FuzzArchive(f *testing.F) {
 		dir := filepath.Join(t.TempDir(), "state")
 		got, err := ReadArchive(dir, bytes.NewReader(append(changed, sum[:]...)), Options{Logger: discardLogger})
 		if got.Bytes = 0; err == nil && got != want {
-			t.Fatalf("with byte %d changed by %#x of %d, the backup has %+v, want %+v", offset, mask, len(changed), got, want)
+			t.Fatalf("offset %d, mask %#x, length %d: got %+v, want %+v", offset, mask, len(changed), got, want)
 		}
 		if files, _ := os.ReadDir(dir); err != nil && len(files) > 0 {
-			t.Fatalf("%v, and %s is left", err, files[0].Name())
+			t.Fatalf("ReadArchive failed (%v) but left %s behind", err, files[0].Name())
 		}
 		if err != nil && !errors.Is(err, ErrArchive) && !errors.Is(err, ErrImage) {
-			t.Fatalf("the error does not say that the backup is damaged: %v", err)
+			t.Fatalf("got %v, want ErrArchive or ErrImage", err)
 		}
 	})
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Why returns the reason that was given when the listing was last lifted, suspended or resumed. It
-// is empty if there was no reason, or if the text was deleted.
+// Why returns the reason given when the listing was last lifted, suspended or resumed. It returns
+// "" if no reason was given or the text has been deleted.
 func (r *Reader) Why(version uint64, l *risk.Listing) (text string, err error) {
 	if l.Cause == (risk.ItemID{}) {
 		return "", nil
@@ -22,7 +22,7 @@ func (r *Reader) Why(version uint64, l *risk.Listing) (text string, err error) {
 	return text, err
 }
 
-// verifyCauses verifies that the text of each [risk.Cause] matches its commitment.
+// verifyCauses verifies that the text of each [risk.Cause] matches the hash recorded for it.
 func verifyCauses(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableCauses}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {

@@ -13,22 +13,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A reporter can have one listing about a subject for each list and code. Each listing stays in the
-// state for half a year after its end. A check uses at most risk.MaxVoices listings of each
-// reporter: the listings in force come first, and among them the most serious. To choose them, all
-// listings of the subject have to be read. So the chosen listings are cached, until one of the
-// subject's listings changes, begins or ends.
+// An institution can have many listings (blacklist entries) about one subject, because it may
+// report the subject under every list and risk code. Ended listings also stay in the state for half
+// a year. A payment check uses at most risk.MaxVoices listings per reporting institution. It
+// prefers listings that are in force, and among these the most serious.
+//
+// Making this choice requires reading all of the subject's listings. The choice is therefore cached
+// until one of the listings changes, takes effect or ends.
 
-// chosenListings has links to the listings of a token that checks use. A token is the keyed hash of
-// a subject's identifier, and a link leads from a token to a listing.
+// chosenListings is the cached choice for one token. A token is the keyed hash of a subject's
+// identifier. A link is an index entry that points from a token to a listing.
 type chosenListings struct {
-	linksSum uint64 // sum over the token's links
-	from     int64  // start of the time in which the choice is valid
-	until    int64  // end of this time, which is not part of it
+	linksSum uint64 // checksum of all of the token's links
+	from     int64  // start of the validity period
+	until    int64  // end of the validity period, exclusive
 	links    []link
 }
 
-// choiceCache caches the chosen listings of at most maxChoices tokens.
+// choiceCache holds the choices for up to maxChoices tokens.
 type choiceCache struct {
 	mu    sync.Mutex
 	byKey map[Key]*chosenListings
@@ -54,8 +56,8 @@ func (c *choiceCache) save(k Key, choice *chosenListings) {
 	c.byKey[k] = choice
 }
 
-// chooseListings returns the listings of a token that checks use. It is called only if a reporter
-// has more than risk.MaxVoices listings of the token.
+// chooseListings returns the listings that a check uses for a token. It is called only if some
+// reporter has more than risk.MaxVoices listings for the token.
 func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.Standing, error) {
 	var links []link
 	linksSum := uint64(0)
@@ -78,31 +80,31 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.S
 	}
 	now = max(now, clock.Time)
 	if cached := g.choices.find(k, linksSum, now); cached != nil {
-		return standingsAt(txn, cached)
+		return readLinkedListings(txn, cached)
 	}
-	all, err := standingsAt(txn, links)
+	all, err := readLinkedListings(txn, links)
 	if err != nil {
 		return nil, err
 	}
 	choice := &chosenListings{linksSum: linksSum}
 	choice.from, choice.until = unchangedPeriod(all, now)
-	var list []risk.Standing
-	for from := 0; from < len(all); {
-		to := from + 1
-		for to < len(all) && links[to].key.Reporter == links[from].key.Reporter {
-			to++
+	var chosen []risk.Standing
+	for start := 0; start < len(all); {
+		end := start + 1
+		for end < len(all) && links[end].key.Reporter == links[start].key.Reporter {
+			end++
 		}
-		for _, i := range mostSerious(all[from:to], now) {
-			choice.links = append(choice.links, links[from+i])
-			list = append(list, all[from+i])
+		for _, i := range mostSerious(all[start:end], now) {
+			choice.links = append(choice.links, links[start+i])
+			chosen = append(chosen, all[start+i])
 		}
-		from = to
+		start = end
 	}
 	g.choices.save(k, choice)
-	return list, nil
+	return chosen, nil
 }
 
-func standingsAt(txn *badger.Txn, links []link) ([]risk.Standing, error) {
+func readLinkedListings(txn *badger.Txn, links []link) ([]risk.Standing, error) {
 	list := make([]risk.Standing, 0, len(links))
 	for i := range links {
 		standing, err := standingBehind(txn, &links[i])
@@ -114,23 +116,23 @@ func standingsAt(txn *badger.Txn, links []link) ([]risk.Standing, error) {
 	return list, nil
 }
 
-// unchangedPeriod returns the period around a time in which no listing begins or ceases to be in force.
+// unchangedPeriod returns the period around now during which no listing takes effect or expires.
 func unchangedPeriod(list []risk.Standing, now int64) (from, until int64) {
 	from, until = math.MinInt64, math.MaxInt64
 	for i := range list {
-		for _, at := range []int64{list[i].Body.Effective, list[i].Listing.Item.Expiry} {
-			if at <= now {
-				from = max(from, at)
+		for _, boundary := range []int64{list[i].Body.Effective, list[i].Listing.Item.Expiry} {
+			if boundary <= now {
+				from = max(from, boundary)
 			} else {
-				until = min(until, at)
+				until = min(until, boundary)
 			}
 		}
 	}
 	return from, until
 }
 
-// mostSerious returns the indexes of the listings that checks use, in ascending order. All listings
-// must be from one reporter.
+// mostSerious returns the indexes of up to risk.MaxVoices preferred listings, in ascending order.
+// All listings must come from the same reporter.
 func mostSerious(list []risk.Standing, now int64) []int {
 	indexes := make([]int, len(list))
 	for i := range indexes {
@@ -139,19 +141,19 @@ func mostSerious(list []risk.Standing, now int64) []int {
 	if len(list) <= risk.MaxVoices {
 		return indexes
 	}
-	rankOf := func(i int) (isEnded, mildness int) {
+	rank := func(i int) (isEnded, level int) {
 		if !list[i].ActiveAt(now) {
 			isEnded = 1
 		}
-		if mildness = int(list[i].Listing.Item.Level); mildness == 0 {
-			mildness = math.MaxInt // 1 is the most serious level, 0 is no level
+		if level = int(list[i].Listing.Item.Level); level == 0 {
+			level = math.MaxInt // level 0 means unset; 1 is the most serious
 		}
-		return isEnded, mildness
+		return isEnded, level
 	}
 	slices.SortStableFunc(indexes, func(a, b int) int {
-		endedA, mildnessA := rankOf(a)
-		endedB, mildnessB := rankOf(b)
-		return cmp.Or(endedA-endedB, cmp.Compare(mildnessA, mildnessB),
+		endedA, levelA := rank(a)
+		endedB, levelB := rank(b)
+		return cmp.Or(endedA-endedB, cmp.Compare(levelA, levelB),
 			cmp.Compare(list[b].Listing.Item.Expiry, list[a].Listing.Item.Expiry))
 	})
 	indexes = indexes[:risk.MaxVoices]

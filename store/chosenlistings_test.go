@@ -6,32 +6,32 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportCodes lets an institution list one subject under each code of a range.
-func (log *testLog) reportCodes(a author, level uint8, life int64, from, to uint16) *risk.Signed {
+// reportCodes lists one subject once for each risk code in the range [from, to].
+func (log *testLog) reportCodes(a author, level uint8, lifetime int64, from, to uint16) *risk.Signed {
 	var items []risk.Item
 	var bodies []risk.Body
 	for code := from; code <= to; code++ {
-		item, body := log.newListing(1, "", life, 0)
+		item, body := log.newListing(1, "", lifetime, 0)
 		item.Code, item.Level = code, risk.Level(level)
 		items, bodies = append(items, item), append(bodies, body)
 	}
 	return log.propose(a, &risk.Listings{}, items, bodies)
 }
 
-func codesOf(list []risk.Standing) (out []uint16) {
+func riskCodes(list []risk.Standing) (out []uint16) {
 	for i := range list {
 		out = append(out, list[i].Listing.Item.Code)
 	}
 	return out
 }
 
-// If one reporter has very many listings about a subject, a check uses only some of them. These
-// must include the most serious listings in force.
+// If a reporter has too many listings about a subject, a check uses only a subset. The subset must
+// include the most serious listings that are in force.
 func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
-	log.reportCodes(log.acquirer, 3, day, 1, 100) // these listings end in a day
+	log.reportCodes(log.acquirer, 3, day, 1, 100) // these expire after a day
 	log.reportCodes(log.acquirer, 3, 20*day, 200, 300)
 	log.reportCodes(log.acquirer, 1, 20*day, 400, 402)
 	log.reportCodes(log.bank, 2, 20*day, 7, 7)
@@ -47,15 +47,15 @@ func TestEndedListingsDoNotHideListingsInForce(t *testing.T) {
 			t.Fatal("the sum depends on the time")
 		}
 		codes := map[uint16]bool{}
-		for _, code := range codesOf(list) {
+		for _, code := range riskCodes(list) {
 			codes[code] = true
 		}
 		if !codes[7] || !codes[400] || !codes[401] || !codes[402] {
-			t.Fatalf("the most serious listings in force are missing in %v", codesOf(list))
+			t.Fatalf("got codes %v, want 7 and 400 to 402 among them", riskCodes(list))
 		}
 		return codes
 	}
-	for range 2 { // the second answer comes from the cached choice
+	for range 2 { // the second call hits the cache
 		codesAt(log.now)
 	}
 	for code := range codesAt(log.now + 2*day) {

@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution commits itself to the payment totals of a day when it closes the day. These
-// commitments must still be there after a restart, and in a backup.
+// When an institution closes a day, it publishes a hash of the day's payment totals. The hash must
+// survive a restart and be included in backups.
 func TestClosedDaysAreKept(t *testing.T) {
 	log := newTestLog()
-	log.propose(log.acquirer, &risk.CloseDays{Days: []risk.DayCommitment{{Day: dayOf(log), Version: 1, Hash: risk.Hash{1}}}}, nil, nil)
+	log.propose(log.acquirer, &risk.CloseDays{Days: []risk.DayCommitment{{Day: currentDay(log), Version: 1, Hash: risk.Hash{1}}}}, nil, nil)
 	dir := filepath.Join(t.TempDir(), "state")
 	s := openStore(t, dir, Options{})
 	mustApply(t, s, log.entries)
@@ -27,7 +27,7 @@ func TestClosedDaysAreKept(t *testing.T) {
 		s := openStore(t, dir, Options{Network: log.network})
 		var days []risk.ClosedDay
 		if err := s.DayCommitments(func(d *risk.ClosedDay) { days = append(days, *d) }); err != nil || len(days) != 1 || days[0].Reporter != log.acquirer.id || days[0].Hash != (risk.Hash{1}) {
-			t.Errorf("%s has %v, %v", filepath.Base(dir), days, err)
+			t.Errorf("%s: got %v, %v; want the acquirer's closed day", filepath.Base(dir), days, err)
 		}
 		if _, err := s.VerifyAll(t.Context()); err != nil {
 			t.Errorf("%s: %v", filepath.Base(dir), err)
@@ -36,6 +36,6 @@ func TestClosedDaysAreKept(t *testing.T) {
 	}
 }
 
-func dayOf(log *testLog) uint32 {
+func currentDay(log *testLog) uint32 {
 	return risk.DayNumber(time.UnixMilli(log.now).UTC().Format(time.DateOnly))
 }

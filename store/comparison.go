@@ -6,16 +6,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// CompareReports compares reports with the newest state at the time at. It may run at the same time as
-// Apply. It reads through a transaction that is never committed, because a transaction also finds listings
-// beside others, and reads a repeated list ahead.
+// CompareReports compares reports with the newest state, as of the given time. It may be called
+// concurrently with Apply.
+//
+// It reads through a write transaction that it never commits. Unlike a plain reader, a transaction
+// also finds listings whose key has [risk.ListingKey.Beside] set, and it reads ahead when a list is
+// reported again.
 func (s *Store) CompareReports(comparison *risk.Comparison, at int64) (result risk.Compared, err error) {
 	err = s.newest(func(m *meta, _ *badger.Txn) error {
-		apart := &Store{opts: s.opts} // does not share the data with which Apply works
-		apart.now.Store(m)
-		c := apart.begin()
-		defer c.end()
-		result, err = comparison.Run(c, m.head.Size, at)
+		scratch := &Store{opts: s.opts} // shares no mutable state with Apply
+		scratch.now.Store(m)
+		txn := scratch.begin()
+		defer txn.end()
+		result, err = comparison.Run(txn, m.head.Size, at)
 		return err
 	})
 	return result, err

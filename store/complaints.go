@@ -8,28 +8,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Complaint returns a complaint of the newest state, and the sealed (encrypted) text of each of its
-// steps. Texts that were destroyed are empty. If there is no complaint with this id, c is nil.
-func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, words [][]byte, err error) {
+// Complaint returns a complaint from the newest state, along with the encrypted text of each step.
+// A destroyed text is empty. If no complaint has this id, c is nil.
+func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, texts [][]byte, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		c, err = risk.LoadComplaint(&reader{meta: m, txn: txn}, id)
 		if err != nil || c == nil {
 			return err
 		}
-		words = make([][]byte, len(c.Steps))
+		texts = make([][]byte, len(c.Steps))
 		for i, step := range c.Steps {
 			body, err := readBody(txn, step.Words)
 			if err != nil {
 				return err
 			}
-			words[i] = body.Data
+			texts[i] = body.Data
 		}
 		return nil
 	})
-	return c, words, err
+	return c, texts, err
 }
 
-// Complaints visits all complaints of the newest state, in no particular order.
+// Complaints calls visit for each complaint in the newest state, in no particular order.
 func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) error {
 	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableComplaints}, func(item *badger.Item) error {
@@ -45,15 +45,16 @@ func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) err
 	})
 }
 
-// MayComplain returns the refusal that a complaint about a listing would get in the newest state.
-// It returns nil if the complaint would be accepted. See [risk.MayComplain].
+// MayComplain returns nil if author's complaint about the listing would be accepted now. Otherwise
+// it returns the reason for the refusal. See [risk.MayComplain].
 func (s *Store) MayComplain(author risk.ID, listing risk.ListingID, at int64) error {
 	return s.newest(func(m *meta, txn *badger.Txn) error {
 		return risk.MayComplain(&reader{meta: m, txn: txn}, author, listing, at)
 	})
 }
 
-// ReporterOf returns the reporter id of a listing. It is empty if there is no listing with this id.
+// ReporterOf returns the id of the institution that reported a listing, or "" if the listing does
+// not exist.
 func (s *Store) ReporterOf(id risk.ListingID) (reporter string, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		l, err := risk.LoadListing(&reader{meta: m, txn: txn}, id)
@@ -65,7 +66,7 @@ func (s *Store) ReporterOf(id risk.ListingID) (reporter string, err error) {
 	return reporter, err
 }
 
-// SealingKeys returns the keys with which texts are sealed for institutions.
+// SealingKeys returns the institutions' public keys for encrypting texts.
 func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 	m := s.now.Load()
 	for key, raw := range m.small[risk.TableSealingKeys] {
@@ -78,7 +79,7 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 	return keys, nil
 }
 
-// Holidays returns the periods in which no deadline runs.
+// Holidays returns the periods during which deadlines are paused.
 func (s *Store) Holidays() (risk.ClosedDays, error) { return risk.LoadClosedDays(s.state()) }
 
 // ClosedDays is the old name of Holidays.

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// verifyEarlierVersions verifies the bodies of earlier versions of listings. An undo of an import
-// needs them to restore these versions.
+// verifyEarlierVersions verifies the bodies of superseded listing versions. They are kept so that
+// an import can be undone.
 func verifyEarlierVersions(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableEarlierVersions}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
@@ -19,15 +19,15 @@ func verifyEarlierVersions(txn *badger.Txn) error {
 	})
 }
 
-// verifyEarlierVersion verifies the record of one version, and returns the number of bodies that
-// are kept for it.
+// verifyEarlierVersion verifies one superseded version, and returns the number of bodies stored for
+// it (0 or 1).
 func verifyEarlierVersion(txn *badger.Txn, key, value []byte) (bodies uint64, err error) {
-	e, err := risk.ReadEarlierVersion(key, value)
+	earlier, err := risk.ReadEarlierVersion(key, value)
 	if err != nil {
 		return 0, fmt.Errorf("an earlier listing: %w", err)
 	}
-	if !e.HasWords {
+	if !earlier.HasWords {
 		return 0, nil
 	}
-	return 1, verifyBody(txn, e.Listing.Rev, e.Listing.Item.Commitment)
+	return 1, verifyBody(txn, earlier.Listing.Rev, earlier.Listing.Item.Commitment)
 }

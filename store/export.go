@@ -10,19 +10,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Listings visits every linked listing of the newest state; see [Store.Export].
+// Listings is like [Store.Export] without a filter.
 func (s *Store) Listings(ctx context.Context, visit func(*risk.Standing) error) error {
 	return s.Export(ctx, func(*risk.Listing) bool { return true }, visit)
 }
 
-// Export visits the linked listings of the newest state for which isWanted returns true, in the
-// order in which they were first reported. A listing is linked if the index of listings leads to
-// it. For each [risk.ListingKey], the index leads only to the newest listing. isWanted gets the
-// listing without its body.
+// Export calls visit for each linked listing in the newest state that isWanted accepts, in the
+// order in which the listings were first reported. The listing passed to isWanted has no body.
 //
-// Export reads the listings in the order in which they are stored, and not in the order of the
-// links. The links are in the order of tokens, so nearly every listing behind them would be in
-// another block on disk.
+// A link is an index entry that points from a [risk.ListingKey] to the newest listing with that
+// key. Older listings with the same key are unlinked.
+//
+// Export scans the listings rather than the links. Links are sorted by token, so following them
+// would read a different disk block for nearly every listing.
 func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, visit func(*risk.Standing) error) error {
 	return s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		net, err := risk.LoadNetwork(&reader{meta: m})
@@ -40,7 +40,7 @@ func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, v
 	})
 }
 
-// exporter is the state of an export.
+// exporter holds the state of one call to Export.
 type exporter struct {
 	ctx      context.Context
 	txn      *badger.Txn
@@ -48,14 +48,14 @@ type exporter struct {
 	visit    func(*risk.Standing) error
 
 	now       int64  // time of the latest command
-	unlinked  uint64 // listings without a link that were not read yet
-	linkedSum uint64 // sum over the linked listings read so far; see targetSum
+	unlinked  uint64 // number of unlinked listings not yet seen
+	linkedSum uint64 // sum of targetSum over the linked listings seen
 	raw       []byte // reused buffer
 }
 
-// exportRecord exports the next listing if it is linked and wanted. A current listing is always
-// linked, because no other listing can have replaced it. For an ended listing, exportRecord looks
-// up the link, unless all listings without a link were read already.
+// exportRecord exports a listing if it is linked and wanted. A listing that has not ended cannot
+// have been replaced, so it is always linked. For an ended listing, exportRecord looks up the link,
+// unless it has already seen all unlinked listings.
 func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	if err := e.ctx.Err(); err != nil {
 		return err
@@ -98,34 +98,35 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	return e.visit(standing)
 }
 
-// compareLinks compares the listings that were read with the links. It returns an error if a link
-// leads to a listing that was not read, or to another version of it.
+// compareLinks verifies that the links point to exactly the listings and versions that the scan
+// treated as linked.
 func (e *exporter) compareLinks() error {
-	links := uint64(0)
+	sum := uint64(0)
 	err := walkLinks(e.txn, func(item *badger.Item) error {
 		l, err := readLink(item)
 		if err != nil {
 			return err
 		}
-		links += targetSum(l.to, l.version)
+		sum += targetSum(l.to, l.version)
 		return e.ctx.Err()
 	})
-	if err == nil && links != e.linkedSum {
+	if err == nil && sum != e.linkedSum {
 		err = damage("its links do not lead to the listings that can be read")
 	}
 	return err
 }
 
-// targetSum returns the hash of a link's listing and version. The sum of these hashes shows whether
-// the links lead to the listings that were read.
+// targetSum hashes the listing id and version that a link points to. The hashes are added up, so
+// that two sets can be compared regardless of order.
 func targetSum(to risk.ListingID, version uint64) uint64 {
 	var buffer [risk.ItemIDBytes + 8]byte
 	return maphash.Bytes(sums, binary.BigEndian.AppendUint64(to.AppendTo(buffer[:0]), version))
 }
 
-// exportLinked exports the listing of a link. It replaces exportRecord in two cases in which a
-// current listing may have no link or no body. After a reset of the network's time, a listing that
-// was replaced can be current again. After a replay, bodies may be missing.
+// exportLinked exports the listing that a link points to. Export uses it in two cases where the
+// assumptions of exportRecord do not hold. After the network's clock was reset, a replaced listing
+// may appear not to have ended. After the state was replayed from the ledger, bodies may be
+// missing.
 func (e *exporter) exportLinked(item *badger.Item) error {
 	standing, err := standingAt(e.txn, item)
 	if err != nil {

@@ -14,8 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An export reads the listings in the order in which they are stored, and visits exactly the linked
-// listings.
+// Export scans the listings. It must find the same listings as a scan of the index entries (links).
 func TestExportVisitsTheLinkedListings(t *testing.T) {
 	t.Parallel()
 	baseDir, statesWithUnlinked := t.TempDir(), 0
@@ -31,12 +30,12 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 		s := openStore(t, filepath.Join(dir, "s"), Options{})
 		defer s.Close()
 		mustApply(t, s, log.entries)
-		for _, isAll := range []bool{true, false} {
-			isWanted := func(l *risk.Listing) bool { return isAll || l.ActiveAt(log.now) }
+		for _, includeEnded := range []bool{true, false} {
+			isWanted := func(l *risk.Listing) bool { return includeEnded || l.ActiveAt(log.now) }
 			got, want := map[risk.ListingID]risk.Standing{}, map[risk.ListingID]risk.Standing{}
 			err := s.Export(ctx, isWanted, func(standing *risk.Standing) error {
 				if _, isDuplicate := got[standing.Listing.ID]; isDuplicate {
-					return fmt.Errorf("listing %s comes twice", standing.Listing.ID)
+					return fmt.Errorf("listing %s was visited twice", standing.Listing.ID)
 				}
 				got[standing.Listing.ID] = *standing
 				return nil
@@ -54,7 +53,7 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 				})
 			})
 			if err != nil || !reflect.DeepEqual(got, want) {
-				t.Fatalf("with ended listings %v: %d listings are exported, and %d are linked; %v", isAll, len(got), len(want), err)
+				t.Fatalf("includeEnded=%v: got %d listings, want %d; %v", includeEnded, len(got), len(want), err)
 			}
 		}
 		if m := s.now.Load(); m.listings > m.links {
@@ -62,12 +61,12 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 		}
 	})
 	if statesWithUnlinked == 0 {
-		t.Error("all listings of each state were linked, so the test has checked too little")
+		t.Error("no generated state contained an unlinked listing")
 	}
 }
 
-// If a block is damaged, badger may return an older version of a record, or none. The export must
-// notice that.
+// If a block is damaged, badger may return an older version of a record, or no record. Export must
+// detect both.
 func TestExportOfADamagedStateFails(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2, 3)
@@ -76,7 +75,7 @@ func TestExportOfADamagedStateFails(t *testing.T) {
 	log.publish(log.acquirer, "", 4)
 	for name, damage := range map[string]func(t *testing.T, s *Store, key []byte){
 		"a listing is missing": deleteNewest,
-		"a listing and its link are of two versions": func(t *testing.T, s *Store, key []byte) {
+		"a listing and its link have different versions": func(t *testing.T, s *Store, key []byte) {
 			c := s.begin()
 			raw, _, err := c.search(key)
 			if err := errors.Join(err, c.set(key, raw), c.txn.CommitAt(s.Version(), nil)); err != nil {
@@ -88,10 +87,10 @@ func TestExportOfADamagedStateFails(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
 			mustApply(t, s, log.entries[:firstEntries])
-			mustApply(t, s, log.entries[firstEntries:]) // now the link is older than the newest version
+			mustApply(t, s, log.entries[firstEntries:]) // advances the version beyond the link's
 			damage(t, s, risk.ListingRecordKey(id))
 			if err := s.Listings(ctx, func(*risk.Standing) error { return nil }); !errors.Is(err, ErrDamaged) {
-				t.Errorf("exported with %v", err)
+				t.Errorf("got %v, want ErrDamaged", err)
 			}
 		})
 	}

@@ -6,25 +6,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkRenewal compares the two commands that extend 512 listings. It measures the CPU time of one replica,
-// including badger's work in the background.
+// BenchmarkRenewal compares two ways to extend 512 listings: reporting them again, and sending only
+// their ids. It measures the CPU time of one replica, including badger's background work.
 func BenchmarkRenewal(b *testing.B) {
 	const commands = 100
-	for _, way := range []struct {
+	for _, method := range []struct {
 		name  string
 		renew func(log *testLog, command int)
 	}{
 		{"reports", func(log *testLog, command int) { log.publishMany(command, log.now) }},
 		{"ids", func(log *testLog, command int) { log.extendMany(3 + uint64(command)) }},
 	} {
-		b.Run(way.name, func(b *testing.B) {
+		b.Run(method.name, func(b *testing.B) {
 			log := newTestLog()
 			for i := range commands {
 				log.publishNew(i)
 			}
 			firstRenewal := len(log.entries)
 			for i := range commands {
-				way.renew(log, i)
+				method.renew(log, i)
 			}
 			cpu := int64(0)
 			for b.Loop() {
@@ -45,7 +45,7 @@ func BenchmarkRenewal(b *testing.B) {
 	}
 }
 
-// extendMany extends all listings of a leaf.
+// extendMany extends all listings created by the given ledger entry.
 func (log *testLog) extendMany(leaf uint64) {
 	p := &risk.Extend{Size: leaf + 1, Expiry: log.now + 31*day, SourceDate: log.now}
 	for i := range uint16(risk.MaxItems) {

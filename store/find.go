@@ -9,16 +9,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Behind visits the listings whose keys are greater than after, in the order of their keys, until
-// visit returns false. It visits only listings of one kind, or of all kinds if kind is zero. end is
-// true if there are no more listings.
+// Behind calls visit for each listing whose key is greater than after, in key order, until visit
+// returns false. If kind is not zero, it visits only listings of that kind. The result end reports
+// whether the last listing was reached.
 //
-// A listing keeps its key as long as it is current. So a caller can read the listings in several
-// parts, each from the last key on, even from different replicas or versions. If a listing stays
-// current all the time, it is visited exactly once.
+// A listing keeps its key until it is lifted or expires. A caller can therefore page through the
+// listings by passing the last key it saw, even across replicas or versions. A listing that does
+// not end in the meantime is visited exactly once.
 //
-// If a block is damaged while the node runs, Behind skips the keys in it, because it cannot know
-// how many keys there should be. [Store.Listings] and the next start find the damage.
+// If a disk block is damaged while the node runs, Behind silently skips its keys, because Behind
+// does not know how many keys to expect. [Store.Listings] and the next startup detect the damage.
 func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, visit func(*Place) (more bool, err error)) (end bool, err error) {
 	prefix, start := []byte{prefixLink}, []byte{prefixLink}
 	if kind != 0 {
@@ -27,7 +27,7 @@ func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, v
 	if after != (risk.ListingKey{}) {
 		start = append(linkKey(after), 0)
 	}
-	if slices.Compare(start, prefix) < 0 { // badger ends a walk that begins before its prefix
+	if slices.Compare(start, prefix) < 0 { // badger finds nothing if it starts before the prefix
 		start = prefix
 	}
 	err = r.gen.scan(version, func(txn *badger.Txn) error {
@@ -48,8 +48,7 @@ func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, v
 	return end && err == nil, err
 }
 
-// Place is the position of one listing in a walk with [Reader.Behind]. It is valid until visit
-// returns.
+// Place is the current position of [Reader.Behind]. It is valid only until visit returns.
 type Place struct {
 	Key risk.ListingKey
 
@@ -57,7 +56,7 @@ type Place struct {
 	txn          *badger.Txn
 	item         *badger.Item
 	state        cachedState
-	subjectLinks *badger.Iterator // over the links of the subjects
+	subjectLinks *badger.Iterator // reused across calls to Subject
 }
 
 func (p *Place) close() {
@@ -66,12 +65,12 @@ func (p *Place) close() {
 	}
 }
 
-// Listing returns the listing.
+// Listing returns the listing at this position.
 func (p *Place) Listing() (*risk.Standing, error) { return standingAt(p.txn, p.item) }
 
-// Subject returns all listings that checks use about the subject of this listing.
-// [Reader.StandingAt] returns the same result at three times the cost. Standing must be the result
-// of [Place.Listing].
+// Subject returns the listings that a payment check would use for this listing's subject. The
+// argument standing must be the result of [Place.Listing]. [Reader.StandingAt] returns the same
+// result, but is three times as expensive.
 func (p *Place) Subject(standing *risk.Standing, now int64) (list []risk.Standing, err error) {
 	prefix := subjectPrefix(p.Key.Kind, p.Key.Token)
 	if p.subjectLinks == nil {
@@ -113,19 +112,19 @@ func (p *Place) Subject(standing *risk.Standing, now int64) (list []risk.Standin
 	return list, vouchBy(&p.state, list)
 }
 
-// cachedState reads the state of one version, and caches the records.
+// cachedState reads one version of the state and caches the records.
 type cachedState struct {
 	direct
 	records map[string][]byte
 }
 
-func (k *cachedState) Record(key []byte) ([]byte, error) {
-	if raw, isCached := k.records[string(key)]; isCached {
+func (c *cachedState) Record(key []byte) ([]byte, error) {
+	if raw, isCached := c.records[string(key)]; isCached {
 		return raw, nil
 	}
-	raw, err := k.direct.Record(key)
+	raw, err := c.direct.Record(key)
 	if err == nil {
-		k.records[string(key)] = raw
+		c.records[string(key)] = raw
 	}
 	return raw, err
 }

@@ -8,10 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a caller reads the listings in several parts, it visits the same listings as in one part.
-// Place.Subject returns the same listings as a check gets, even if one reporter has very many
-// listings about a subject.
-func TestReadingInPartsVisitsEachPlaceOnce(t *testing.T) {
+// Paging must visit the same listings as a single pass. Place.Subject must return the same listings
+// as a payment check, even if a reporter has more listings about a subject than a check uses.
+func TestPagingVisitsEachListingOnce(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
@@ -23,13 +22,13 @@ func TestReadingInPartsVisitsEachPlaceOnce(t *testing.T) {
 	log.lift(log.bank, risk.ListingID{Leaf: 5, Item: 2})
 	mustApply(t, s, log.entries)
 
-	readInParts := func(kind risk.Kind, maxPlaces int) (keys []risk.ListingKey) {
+	readPages := func(kind risk.Kind, pageSize int) (keys []risk.ListingKey) {
 		after := risk.ListingKey{}
 		for end := false; !end; {
 			n := 0
 			var err error
 			end, err = s.Reader().Behind(s.Version(), after, kind, func(p *Place) (bool, error) {
-				if n == maxPlaces {
+				if n == pageSize {
 					return false, nil
 				}
 				n++
@@ -51,20 +50,20 @@ func TestReadingInPartsVisitsEachPlaceOnce(t *testing.T) {
 		}
 		return keys
 	}
-	allKeys := readInParts(0, 1_000)
+	allKeys := readPages(0, 1_000)
 	if links := s.now.Load().links; uint64(len(allKeys)) != links || !slices.ContainsFunc(allKeys, func(k risk.ListingKey) bool { return k.Beside != risk.ListingID{} }) {
-		t.Fatalf("%d listings were visited, want %d, some of them with a key that has Beside", len(allKeys), links)
+		t.Fatalf("got %d listings, want %d, including a key with Beside set", len(allKeys), links)
 	}
-	for _, maxPlaces := range []int{1, 7} {
-		if parts := readInParts(0, maxPlaces); !slices.Equal(parts, allKeys) {
-			t.Errorf("in parts of %d, %d listings were visited, in a single part %d", maxPlaces, len(parts), len(allKeys))
+	for _, pageSize := range []int{1, 7} {
+		if parts := readPages(0, pageSize); !slices.Equal(parts, allKeys) {
+			t.Errorf("page size %d: got %d listings, want %d", pageSize, len(parts), len(allKeys))
 		}
 	}
 	total := 0
 	for _, kind := range risk.AllKinds() {
-		total += len(readInParts(kind, 3))
+		total += len(readPages(kind, 3))
 	}
 	if total != len(allKeys) {
-		t.Errorf("for each kind alone, %d listings were visited, for all kinds together %d", total, len(allKeys))
+		t.Errorf("reading kind by kind: got %d listings, want %d", total, len(allKeys))
 	}
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FindingsOf counts the findings that institutions have reported about a listing, by their results.
+// FindingsOf counts the findings about a listing, grouped by result. A finding is an institution's
+// feedback on whether the listing was correct.
 func (r *Reader) FindingsOf(version uint64, id risk.ListingID) (counts map[risk.FindingResult]uint32, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		return walk(txn, id.AppendTo([]byte{risk.TableFindings}), func(item *badger.Item) error {
@@ -16,7 +17,7 @@ func (r *Reader) FindingsOf(version uint64, id risk.ListingID) (counts map[risk.
 					return damage("a finding about listing %s: %w", id, err)
 				}
 				if f.Reporter.IsZero() {
-					return nil // not from an institution; see risk/reputationconfirmed.go
+					return nil // internal marker; see risk/reputationconfirmed.go
 				}
 				if counts == nil {
 					counts = map[risk.FindingResult]uint32{}

@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A program of protocol 7 can read only format 5. Until protocol 8 is in force, an operator can go
-// back to such a program. After the entry that raises the protocol, the state, its snapshots and
-// its backups have a newer format, so that the old program refuses them.
-func TestProgramsOfProtocol7RefuseAStateFromProtocol8On(t *testing.T) {
+// Binaries that support protocol 7 can read only storage format 5. Operators may downgrade to those
+// binaries until the network switches to protocol 8. From then on, the state, snapshots and backups
+// use format 6, so that the old binaries reject them.
+func TestFormatChangesWithProtocol8(t *testing.T) {
 	dir, log := t.TempDir(), newTestLogOf(7)
 	s := openStore(t, dir, Options{})
 	log.publish(log.acquirer, "", 1, 2, 3)
@@ -46,12 +46,12 @@ func TestProgramsOfProtocol7RefuseAStateFromProtocol8On(t *testing.T) {
 	mustApply(t, s, log.entries[from:])
 	mustApply(t, restoredStore, log.entries[from:])
 	if s.Head() != restoredStore.Head() {
-		t.Errorf("the store and its backup have the heads %v and %v", s.Head(), restoredStore.Head())
+		t.Errorf("heads differ: original %v, restored %v", s.Head(), restoredStore.Head())
 	}
 	verifyFormat(t, s, 6)
 }
 
-// verifyFormat verifies the format of the state on disk and of its snapshots.
+// verifyFormat checks the format version of the stored state and of a snapshot.
 func verifyFormat(t *testing.T, s *Store, want byte) {
 	t.Helper()
 	err := s.newest(func(_ *meta, txn *badger.Txn) error {

@@ -9,26 +9,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inForce counts the listings in force. Each command updates the count. But listings can also
-// expire without a command. To find them, all records must be read, which takes about a second for
-// a million. So the listings are counted again only when the count is requested, and for at most a
-// hundredth of the time.
+// inForce counts the listings (blacklist entries) that are in force. Each command updates the
+// count, but listings also expire without a command. Finding expired listings requires a full scan,
+// which takes about a second per million listings. So a recount runs only on demand, and for no
+// more than about 1% of the time.
 type inForce struct {
 	mu           sync.Mutex
-	lastCount    inForceCount  // the last count; its time is 0 if there is none yet
-	runningCount *inForceCount // the count that is being made, if any
+	lastCount    inForceCount  // at is 0 until the first count completes
+	runningCount *inForceCount // the recount in progress, or nil
 	done         chan struct{} // closed when runningCount is complete
 }
 
-// inForceCount is the number n of listings in force at a time in milliseconds.
+// inForceCount records that n listings are in force at a given time, in Unix milliseconds.
 type inForceCount struct{ at, n int64 }
 
-// recountMillis returns how old the last count may be, for a state with the given number of
-// listings.
+// recountMillis returns the maximum age of a count, given the number of listings in the state.
 func recountMillis(listings uint64) int64 { return int64(listings / 10) }
 
-// inForceChange has the end of the time in which a listing is in force, before and after a change;
-// see [risk.InForceUntil].
+// inForceChange holds a listing's [risk.InForceUntil] time before and after a change.
 type inForceChange struct{ old, new int64 }
 
 func newInForceChange(ch *risk.Change) inForceChange {
@@ -44,7 +42,7 @@ func (c *inForceCount) update(change inForceChange) {
 	}
 }
 
-// publish makes a state the newest one, and updates the counts with the changes of its transaction.
+// publish makes m the newest state, and applies the changes of its transaction to the counts.
 func (s *Store) publish(m *meta, changes []inForceChange) {
 	f := &s.inForce
 	f.mu.Lock()
@@ -58,20 +56,21 @@ func (s *Store) publish(m *meta, changes []inForceChange) {
 	}
 }
 
-// reset resets the counts, because another state has taken the place of this one.
+// reset discards the counts. It is called when the state is replaced.
 func (f *inForce) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.lastCount, f.runningCount = inForceCount{}, nil
 }
 
-// InForce returns the number of listings in force at a time in milliseconds, or at the network's
-// time if that is later. It includes listings that take effect after this time. If the listings
-// must be counted again, InForce waits until this is done or the context ends. It then returns the
-// last count. known is false until the first count is complete.
+// InForce returns the number of listings in force at the given time, in Unix milliseconds. If the
+// latest command is newer, its time is used instead. Listings that take effect later are included.
 //
-// The count may include listings that have expired a short time ago. This time is at most 0.1 ms
-// for each listing in the state, which is 100 seconds for a million.
+// If a recount is due, InForce waits until the recount finishes or ctx is done, and then returns
+// the latest count. The result known is false until the first count completes.
+//
+// The count may include recently expired listings. It lags by at most 0.1 ms per listing in the
+// state, or 100 seconds for a million listings.
 func (s *Store) InForce(ctx context.Context, at int64) (n uint64, known bool) {
 	select {
 	case <-s.recount(at):
@@ -84,8 +83,8 @@ func (s *Store) InForce(ctx context.Context, at int64) (n uint64, known bool) {
 
 var closedChannel = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
 
-// recount starts a new count if the last count is too old. The returned channel is closed when the
-// count is complete.
+// recount starts a scan if the last count is too old. The returned channel is closed when the count
+// is ready.
 func (s *Store) recount(at int64) <-chan struct{} {
 	f := &s.inForce
 	f.mu.Lock()
@@ -107,22 +106,22 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	f.runningCount, f.done = newCount, completed
 	s.leaving.Go(func() {
 		defer close(completed)
-		found, err := s.countAt(m, at)
+		scanned, err := s.countAt(m, at)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.runningCount != newCount {
-			return // another state has taken the place of this one
+			return // the state was replaced during the scan
 		}
 		if f.runningCount = nil; err == nil {
-			f.lastCount = inForceCount{at, newCount.n + found}
-		} // otherwise the next caller counts again
+			f.lastCount = inForceCount{at, newCount.n + scanned}
+		} // on error, the next caller retries
 	})
 	return completed
 }
 
-// countAt reads all listings of a state, and returns the number of those in force.
+// countAt scans all listings of a state and returns how many are in force at the given time.
 func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
-	read := uint64(0)
+	numRead := uint64(0)
 	err = m.gen.scan(m.version(), func(txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			select {
@@ -130,7 +129,7 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 				return context.Canceled
 			default:
 			}
-			read++
+			numRead++
 			return eachRecord(item, func(_, record []byte) error {
 				if risk.InForceUntil(record) > at {
 					n++
@@ -139,8 +138,8 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 			})
 		})
 	})
-	if err == nil && read != m.listings {
-		err = damage("%d of %d listings can be read", read, m.listings)
+	if err == nil && numRead != m.listings {
+		err = damage("%d of %d listings can be read", numRead, m.listings)
 	}
 	return n, err
 }

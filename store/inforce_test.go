@@ -29,26 +29,26 @@ func TestListingsInForceAreCountedUntilTheyEnd(t *testing.T) {
 	first := log.publish(log.acquirer, "", 1, 2, 3)
 	applyEntries()
 	if n := inForceAt(t, s, log.now); n != 3 {
-		t.Errorf("%d of 3 new listings are in force", n)
+		t.Errorf("got %d listings in force, want 3", n)
 	}
 	leaf := s.Head().Size - 1
 	log.lift(log.acquirer, risk.ListingID{Leaf: leaf})
 	log.suspendOrResume(log.hub, risk.ItemSuspend, risk.ListingID{Leaf: leaf, Item: 1})
 	applyEntries()
 	if n := inForceAt(t, s, log.now); n != 1 || s.Count() != 3 {
-		t.Errorf("%d of %d are in force after one was lifted and one suspended", n, s.Count())
+		t.Errorf("after a lift and a suspension: got %d of %d in force, want 1 of 3", n, s.Count())
 	}
 	log.suspendOrResume(log.hub, risk.ItemResume, risk.ListingID{Leaf: leaf, Item: 1})
 	applyEntries()
 	if n := inForceAt(t, s, log.now); n != 2 {
-		t.Errorf("%d are in force after the suspended listing was resumed", n)
+		t.Errorf("after resuming: got %d in force, want 2", n)
 	}
 	if n := inForceAt(t, s, log.now+day); n != 0 {
-		t.Errorf("%d of %x are in force after their expiry", n, first.ID())
+		t.Errorf("after expiry: got %d in force from command %x, want 0", n, first.ID())
 	}
 }
 
-// After each command, the count is the same as if all listings were read.
+// The incrementally updated count must match a full scan.
 func TestCountInForceAgreesWithTheListings(t *testing.T) {
 	baseDir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
@@ -67,7 +67,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 			m := s.now.Load()
 			want, err := s.countAt(m, max(m.lastAt, log.now))
 			if err != nil || got != uint64(want) {
-				t.Fatalf("%d are in force, but a count of all records gives %d, %v", got, want, err)
+				t.Fatalf("got %d in force, want %d from a full scan; %v", got, want, err)
 			}
 		}
 	})
@@ -79,8 +79,8 @@ func TestInForceReturnsBeforeTheFirstCountIsDone(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)
 	mustApply(t, s, log.entries)
-	s.inForce.runningCount, s.inForce.done = &inForceCount{at: log.now}, make(chan struct{}) // a count is being made
+	s.inForce.runningCount, s.inForce.done = &inForceCount{at: log.now}, make(chan struct{}) // pretend that a recount is running
 	if n, known := s.InForce(cancelled(), log.now); known {
-		t.Errorf("%d are in force, although the first count is not complete", n)
+		t.Errorf("got a count of %d, want unknown during the first scan", n)
 	}
 }

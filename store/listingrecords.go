@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ListingRecords returns listings of the newest state without their bodies, in the order of the ids. If the state no
-// longer has a listing, its place is nil.
+// ListingRecords returns the listings with the given ids from the newest state, without their
+// bodies. list[i] is nil if ids[i] no longer exists.
 func (s *Store) ListingRecords(ids []risk.ListingID) (list []*risk.Listing, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list = make([]*risk.Listing, len(ids))

@@ -6,17 +6,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkEveryNight measures the cost of a list that is reported every night: new, unchanged,
-// with a newer source date, and lifted in the order in which it was reported. It measures the CPU
-// time of one replica, including badger's work in the background.
+// BenchmarkEveryNight measures the nightly import of a list in four cases: new, unchanged, renewed
+// with a newer source date, and lifted in the original order. It measures the CPU time of one
+// replica, including badger's background work.
 func BenchmarkEveryNight(b *testing.B) {
 	const commands = 400
 	log := newTestLog()
 	entries := map[string][]Entry{"founding": log.entries}
-	recordEntries := func(name string, make func(command int)) {
+	recordEntries := func(name string, propose func(command int)) {
 		from := len(log.entries)
 		for i := range commands {
-			make(i)
+			propose(i)
 		}
 		entries[name] = log.entries[from:]
 	}

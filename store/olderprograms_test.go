@@ -7,8 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tablesOfProtocol2 has the tables that programs of protocol 2 read, by their first bytes. Such a program
-// counts the records of these tables, and refuses a state that has more small records.
+// tablesOfProtocol2 lists the key prefixes of the tables known to protocol 2 binaries. Those
+// binaries count the records in these tables, and reject a state if the result differs from the
+// stored total, meta.smalls.
 const tablesOfProtocol2 = "cdehiklnoprstuvwy"
 
 func TestProgramsOfProtocol2RefuseANewerState(t *testing.T) {
@@ -26,12 +27,12 @@ func TestProgramsOfProtocol2RefuseANewerState(t *testing.T) {
 	log.propose(log.hub, &risk.RaiseProtocol{Version: 3}, nil, nil)
 	mustApply(t, s, log.entries)
 	if isRefused() {
-		t.Fatal("a state of protocol 3 is refused without the directory, so the test has checked nothing")
+		t.Fatal("the state is already refused before StopOlderPrograms")
 	}
 	from := len(log.entries)
 	log.propose(log.hub, risk.StopOlderPrograms(), nil, nil)
 	mustApply(t, s, log.entries[from:])
 	if codes, err := s.InstitutionCodes(); !isRefused() || err != nil || codes.Version != 1 || len(codes.List) > 0 {
-		t.Errorf("the state is not refused, with the directory %+v, %v", codes, err)
+		t.Errorf("want a refused state and an empty code list of version 1; got codes %+v, %v", codes, err)
 	}
 }

@@ -11,25 +11,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Leaves are the entries of the ledger. They are never deleted, and most are small. A signed import
-// of one line has 300 bytes, and half of them are the same in all imports. So 256 neighbouring
-// leaves, which are a tile, are packed together as soon as the ledger has two complete tiles after
-// them. The hashes that can be computed from the leaves are deleted:
+// The ledger is a Merkle tree whose leaves are commands. Leaves are never deleted, and most are
+// small and similar. For example, a signed one-line import takes 300 bytes, half of which are the
+// same in every import.
 //
-//	P | u64 tile -> zstd(ledger.EncodeEntries of its 256 leaves)
+// A tile is a group of 256 consecutive leaves. Once two complete tiles follow it, a tile is
+// compressed into a single record, called a pack. Tree hashes that can be recomputed from the pack
+// are deleted.
 //
-// That halves the size of the ledger on disk. Readers get the same leaves and hashes as before.
-// Tiles are packed in the transactions that apply commands. So at every version of the database, a
-// leaf is either packed or not, and never missing. If an older program has written the ledger, each
-// transaction packs a few tiles, until all are packed.
+//	P | u64 tile  ->  zstd(ledger.EncodeEntries of its 256 leaves)
+//
+// Packing halves the ledger's size on disk and is invisible to readers. It happens inside the
+// transactions that apply commands, so no version of the database lacks a leaf. If an older release
+// left a backlog of unpacked tiles, each transaction packs a few of them.
 const (
-	// firstPacked is the first protocol under which leaves are packed. Under older protocols, an
-	// operator can still go back to a program that cannot read packs.
+	// firstPacked is the first protocol version that packs leaves. Under earlier versions, an
+	// operator may still downgrade to a release that cannot read packs.
 	firstPacked = 5
 
-	// maxPackBytes is the maximum size of the leaves that are packed together. Tiles with large
-	// commands are not packed, because these commands have little in common, and because a pack
-	// must fit into a transaction with other changes.
+	// maxPackBytes is the maximum uncompressed size of a pack. Larger tiles stay unpacked: large
+	// commands have little in common, and a pack must fit in a transaction along with other
+	// changes.
 	maxPackBytes = 256 << 10
 
 	// maxPacksAtOnce is the maximum number of tiles that one transaction packs.
@@ -39,19 +41,17 @@ const (
 	// is packed.
 	packedHashes = 2*ledger.TileWidth - 2
 
-	// tileLevel is the level of a tile's root in the tree. Hashes of lower levels are deleted when
-	// the tile is packed.
+	// tileLevel is the level of a tile's root in the tree.
 	tileLevel = 8
 )
 
-// packing has the progress of packing the leaves of a generation. Only the goroutine that applies
-// entries uses it.
+// packing tracks the progress of packing. It is used only by the goroutine that applies entries.
 type packing struct {
-	hasBegun bool   // nextTile was read from the state
-	nextTile uint64 // the next tile to pack
+	hasBegun bool // nextTile has been initialized
+	nextTile uint64
 }
 
-// zstdCodec returns an encoder and a decoder that any number of goroutines may use.
+// zstdCodec returns an encoder and a decoder that are safe for concurrent use.
 var zstdCodec = sync.OnceValue(func() (p struct {
 	*zstd.Encoder
 	*zstd.Decoder
@@ -66,8 +66,8 @@ var zstdCodec = sync.OnceValue(func() (p struct {
 	return p
 })
 
-// packLeaves packs some of the tiles that are old enough. While the ledger is still being copied
-// from other nodes, it does nothing.
+// packLeaves packs up to maxPacksAtOnce tiles that are old enough. It does nothing while the ledger
+// is still being copied from other nodes.
 func (c *stateTxn) packLeaves() error {
 	gen, current := c.meta.gen, c.store.now.Load()
 	if c.store.opts.StateOnly || gen.from.Load() > 0 || !gen.packing.isDue(current.head.Size) {
@@ -83,7 +83,7 @@ func (c *stateTxn) packLeaves() error {
 	if !gen.packing.hasBegun {
 		it.Rewind()
 		if !it.Valid() {
-			return nil // the leaves are missing, and VerifyAll reports that
+			return nil // no leaves; VerifyAll reports this
 		}
 		first, _ := readNumber(it.Item().Key()[1:])
 		gen.packing = packing{hasBegun: true, nextTile: first / ledger.TileWidth}
@@ -103,14 +103,13 @@ func (c *stateTxn) packLeaves() error {
 	return nil
 }
 
-// isDue reports whether the next tile can be packed: the ledger must have two complete tiles after
-// it.
+// isDue reports whether two complete tiles follow nextTile in a ledger of the given size.
 func (p *packing) isDue(size uint64) bool { return (p.nextTile+3)*ledger.TileWidth <= size }
 
 // tileToPack reads the leaves of a tile. It returns nil if the tile cannot be packed, because
 // leaves are missing or too large.
 func tileToPack(it *badger.Iterator, tile uint64) ([][]byte, error) {
-	leaves, bytes := make([][]byte, 0, ledger.TileWidth), 0
+	leaves, size := make([][]byte, 0, ledger.TileWidth), 0
 	for it.Seek(numbered(prefixLeaf, tile*ledger.TileWidth)); it.Valid() && len(leaves) < ledger.TileWidth; it.Next() {
 		index, ok := readNumber(it.Item().Key()[1:])
 		if !ok || index != tile*ledger.TileWidth+uint64(len(leaves)) {
@@ -120,7 +119,7 @@ func tileToPack(it *badger.Iterator, tile uint64) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if bytes += len(leaf); bytes > maxPackBytes-2*ledger.TileWidth {
+		if size += len(leaf); size > maxPackBytes-2*ledger.TileWidth {
 			return nil, nil
 		}
 		leaves = append(leaves, leaf)
@@ -131,8 +130,8 @@ func tileToPack(it *badger.Iterator, tile uint64) ([][]byte, error) {
 	return leaves, nil
 }
 
-// packTile replaces the leaves of a tile and their hashes by a pack. It returns false if the pack
-// does not fit into this transaction.
+// packTile replaces a tile's leaves and hashes with a pack. It returns false if the pack does not
+// fit in this transaction.
 func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error) {
 	bundle, err := ledger.EncodeEntries(leaves)
 	if err != nil {
@@ -161,14 +160,14 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	return true, nil
 }
 
-// unpacked is a tile that was read from its pack.
+// unpacked is a decoded pack.
 type unpacked struct {
 	tile   uint64
 	leaves [][]byte
-	hashes []ledger.Hash // the deleted hashes in the order of their indexes, and the root
+	hashes []ledger.Hash // the deleted hashes in index order, then the root
 }
 
-// unpack reads a pack. It returns nil if the tile has none.
+// unpack reads and decodes the pack of a tile. It returns nil if the tile is not packed.
 func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 	pack, err := get(txn, numbered(prefixPack, tile))
 	if err != nil || pack == nil {
@@ -182,14 +181,15 @@ func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 	if err != nil {
 		return nil, damage("the packed leaves from %d on: %w", tile*ledger.TileWidth, err)
 	}
-	var edge ledger.Edge // a tile has the same hashes as a tree of its own
+	var edge ledger.Edge // hash the tile as a separate tree
 	for _, leaf := range tileData.leaves {
 		tileData.hashes = edge.Append(tileData.hashes, ledger.LeafHash(leaf))
 	}
 	return tileData, nil
 }
 
-// unpack reads a pack and caches it, because callers often read one leaf after another.
+// unpack is like the function unpack, but caches the last tile, because callers often read
+// consecutive leaves.
 func (g *generation) unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 	if cached := g.unpacked.Load(); cached != nil && cached.tile == tile {
 		return cached, nil
@@ -241,10 +241,9 @@ func (g *generation) hashes(txn *badger.Txn) ledger.HashReader {
 	}
 }
 
-// packedHash computes a hash that was deleted because its tile is packed. It returns nil for any
-// other hash.
+// packedHash recomputes a hash that was deleted by packing. It returns nil for any other hash.
 func (g *generation) packedHash(txn *badger.Txn, index uint64) ([]byte, error) {
-	tile := index / (2 * ledger.TileWidth) // or the next tile: n leaves have less than 2n hashes
+	tile := index / (2 * ledger.TileWidth) // may be one too low: n leaves have < 2n hashes
 	if index >= ledger.StoredCount((tile+1)*ledger.TileWidth) {
 		tile++
 	}

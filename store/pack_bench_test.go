@@ -7,9 +7,9 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// BenchmarkSmallImports measures how many bytes an import of one line takes on disk while its
-// listing is in the state. It merges badger's tables before it measures. It needs many imports,
-// because badger merges nothing as long as there are few tables.
+// BenchmarkSmallImports measures the disk space of a one-line import whose listing is still in the
+// state. It compacts badger's tables before measuring. Run it with many iterations, because badger
+// does not compact a small number of tables:
 //
 //	go test ./store -run '^$' -bench SmallImports -benchtime 100000x
 func BenchmarkSmallImports(b *testing.B) {
@@ -33,11 +33,11 @@ func BenchmarkSmallImports(b *testing.B) {
 	if err := db.Flatten(compactors); err != nil {
 		b.Fatal(err)
 	}
-	bytes := int64(0)
+	diskBytes := int64(0)
 	for _, table := range db.Tables() {
-		bytes += int64(table.OnDiskSize)
+		diskBytes += int64(table.OnDiskSize)
 	}
-	b.ReportMetric(float64(bytes)/float64(b.N), "disk-B/op")
+	b.ReportMetric(float64(diskBytes)/float64(b.N), "disk-B/op")
 	if err := db.Close(); err != nil {
 		b.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// applyMany applies many small commands, a few at a time.
+// applyMany applies the given number of small commands in batches.
 func applyMany(t *testing.T, s *Store, log *testLog, commands int) {
 	t.Helper()
 	for i := range commands {
@@ -24,10 +24,10 @@ func applyMany(t *testing.T, s *Store, log *testLog, commands int) {
 	}
 }
 
-// disablePacking makes a store keep all leaves unpacked, as an older program does.
+// disablePacking stops the store from compressing ledger leaves, to imitate an older release.
 func disablePacking(s *Store) { s.now.Load().gen.packing = packing{hasBegun: true, nextTile: 1 << 40} }
 
-// countKeysUnder counts the keys with a prefix on disk.
+// countKeysUnder counts the stored keys that start with prefix.
 func countKeysUnder(t *testing.T, s *Store, prefix byte) (n int) {
 	t.Helper()
 	err := s.newest(func(_ *meta, txn *badger.Txn) error {
@@ -39,7 +39,7 @@ func countKeysUnder(t *testing.T, s *Store, prefix byte) (n int) {
 	return n
 }
 
-// verifyLedger verifies every leaf and every hash that a store returns.
+// verifyLedger checks that the store returns exactly the given leaves and their tree hashes.
 func verifyLedger(t *testing.T, s *Store, leaves [][]byte) {
 	t.Helper()
 	var edge ledger.Edge
@@ -47,21 +47,21 @@ func verifyLedger(t *testing.T, s *Store, leaves [][]byte) {
 	for i, want := range leaves {
 		got, err := s.Leaf(uint64(i))
 		if err != nil || !bytes.Equal(got, want) {
-			t.Fatalf("leaf %d is %x, %v; it was %x", i, got, err, want)
+			t.Fatalf("leaf %d: got %x, %v; want %x", i, got, err, want)
 		}
 		hashes = edge.Append(hashes, ledger.LeafHash(want))
 	}
 	for i, want := range hashes {
 		var got [1]ledger.Hash
 		if err := s.Hashes([]uint64{uint64(i)}, got[:]); err != nil || got[0] != want {
-			t.Fatalf("hash %d is %x, %v; it was %x", i, got[0], err, want)
+			t.Fatalf("hash %d: got %x, %v; want %x", i, got[0], err, want)
 		}
 	}
 	if head := s.Head(); head.Size != edge.Size() || ledger.Hash(head.Root) != edge.Root() {
-		t.Errorf("the head is %+v, but the leaves have the size %d and the root %x", head, edge.Size(), edge.Root())
+		t.Errorf("got head %+v, want size %d and root %x", head, edge.Size(), edge.Root())
 	}
 	if _, err := s.VerifyAll(ctx); err != nil {
-		t.Errorf("the store has a fault: %v", err)
+		t.Errorf("VerifyAll: %v", err)
 	}
 }
 
@@ -120,8 +120,7 @@ func TestLeavesOfAnOlderProgramArePackedLater(t *testing.T) {
 	verifyLedger(t, s, append(leaves, readAllLeaves(t, s)[len(leaves):]...))
 }
 
-// Until protocol 5 is in force, an operator can go back to an older program, which cannot read
-// packed leaves.
+// Before protocol 5, an operator may downgrade to a release that cannot read packed leaves.
 func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
 	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(firstPacked-1)
 	defer mustClose(t, s)
@@ -137,7 +136,7 @@ func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
 	}
 }
 
-// A backup has the whole ledger, even if it is packed. The restored node packs its leaves, too.
+// A backup contains the whole ledger, including packed leaves. The restored store packs them again.
 func TestBackupHasThePackedLedger(t *testing.T) {
 	s, log := openStore(t, t.TempDir(), Options{}), newTestLog()
 	defer mustClose(t, s)
@@ -184,7 +183,7 @@ func TestDamagedPackIsFound(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := s.VerifyAll(ctx); err == nil {
-				t.Error("the store does not find the damage")
+				t.Error("VerifyAll accepted a damaged pack")
 			}
 		})
 	}

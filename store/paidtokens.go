@@ -10,18 +10,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxNotesPerToken is the largest number of notes about one token that FindPaidTokens reads. A note
-// is the journal's record of a payment check. A token is the keyed hash of an identifier, such as a
-// phone.
+// maxNotesPerToken limits how many notes FindPaidTokens reads per token. A note is the journal's
+// record of a payment check. A token is the keyed hash of an identifier, such as a phone number.
 const maxNotesPerToken = 16
 
-// FindPaidTokens returns the indexes of the tokens that were part of a payment with advice that did not
-// stop it, in ascending order.
+// FindPaidTokens finds the tokens that took part in a payment that the node did not advise
+// stopping. It returns their indexes in ascending order.
 func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes []uint32, err error) {
 	if c := j.counts.Load(); c.FirstNote == c.NextNote {
 		return nil, nil
 	}
-	order := make([]uint32, len(tokens)) // indexes in the order of the tokens, as in the journal
+	order := make([]uint32, len(tokens)) // indexes sorted by token, the journal's key order
 	for i := range order {
 		order[i] = uint32(i)
 	}
@@ -33,7 +32,7 @@ func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes [
 			start := tokenKey(Key{kind, tokens[i]}, 0)
 			if !it.Valid() || bytes.Compare(it.Item().Key(), start) < 0 {
 				if it.Seek(start); !it.Valid() {
-					return nil // no note is about this token or a later one
+					return nil // no notes for this or any later token
 				}
 			}
 			paid, err := wasPaid(txn, it, start[:len(start)-8])
@@ -50,9 +49,9 @@ func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes [
 	return indexes, err
 }
 
-// wasPaid reports whether a token was part of a payment that the advice did not stop. The keys of
-// the token's notes begin with the prefix, and the iterator is at the first of these keys if there
-// is one.
+// wasPaid reports whether any of a token's first maxNotesPerToken notes is a payment that was let
+// through. The token's keys start with prefix. The iterator must be positioned at or past the first
+// of them.
 func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) {
 	for range maxNotesPerToken {
 		if !it.ValidForPrefix(prefix) {
@@ -63,7 +62,7 @@ func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) 
 		if err != nil {
 			return false, err
 		}
-		if n, err := decodeNote(raw); err == nil && n.wasLetThrough() { // a damaged note does not count
+		if n, err := decodeNote(raw); err == nil && n.wasLetThrough() { // ignore damaged notes
 			return true, nil
 		}
 		it.Next()
@@ -71,12 +70,13 @@ func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) 
 	return false, nil
 }
 
-// OldestNoteTime returns the time of the oldest note, in milliseconds since 1970; zero if there is none.
+// OldestNoteTime returns the time of the oldest note in Unix milliseconds, or zero if the journal
+// is empty.
 func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	if at := j.Stats().Oldest; at != 0 {
 		return at, nil
 	}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // right after opening, Stats has no time
+	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats lacks it right after opening
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixNote}})
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {
@@ -94,7 +94,7 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	return oldest, err
 }
 
-// wasLetThrough reports whether the note is about a payment that the advice did not stop.
+// wasLetThrough reports whether the note is a payment check whose advice allowed the money to move.
 func (n *Note) wasLetThrough() bool {
 	return n.Purpose == risk.PurposeScreening && n.Advice < risk.HoldFunds
 }

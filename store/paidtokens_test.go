@@ -20,7 +20,7 @@ func TestFindPaidReturnsTokensOfPaymentsLetThrough(t *testing.T) {
 		return indexes
 	}
 	if got := findPaid(risk.KindPhone, tokens); len(got) != 0 {
-		t.Errorf("in an empty journal: %v", got)
+		t.Errorf("empty journal: got %v, want none", got)
 	}
 	denied, onboarding, later := noteOf(2, 1, startTime), noteOf(3, 1, startTime), noteOf(2, 1, startTime)
 	denied.Advice, onboarding.Purpose, later.Transaction = risk.Deny, risk.PurposeOnboarding, "T-later"
@@ -29,7 +29,7 @@ func TestFindPaidReturnsTokensOfPaymentsLetThrough(t *testing.T) {
 		t.Errorf("found %v, want %v, without the denied payment, the onboarding and the unknown token", got, want)
 	}
 	if got := findPaid(risk.KindMerchant, tokens); len(got) != 0 {
-		t.Errorf("tokens of another kind: %v", got)
+		t.Errorf("different kind: got %v, want none", got)
 	}
 	j.mustWrite(t, startTime, later)
 	if got, want := findPaid(risk.KindPhone, tokens), []uint32{1, 2, 4, 5}; !slices.Equal(got, want) {
@@ -43,7 +43,7 @@ func TestOldestNoteIsKnownAfterOpening(t *testing.T) {
 	expectOldest := func(want int64) {
 		t.Helper()
 		if got, err := j.OldestNoteTime(); err != nil || got != want {
-			t.Errorf("%d, %v; want %d", got, err, want)
+			t.Errorf("got %d, %v; want %d", got, err, want)
 		}
 	}
 	expectOldest(0)
@@ -57,8 +57,8 @@ func TestOldestNoteIsKnownAfterOpening(t *testing.T) {
 	expectOldest(startTime + 7)
 }
 
-// BenchmarkFindPaid measures the time that FindPaidTokens needs for each subject of a long list, in
-// a journal with a million payments.
+// BenchmarkFindPaid measures the time per token for a long list, in a journal with a million
+// payments.
 func BenchmarkFindPaid(b *testing.B) {
 	const payments, batch = 1_000_000, 8192
 	j := openTestJournal(b, b.TempDir(), JournalOptions{})

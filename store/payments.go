@@ -9,18 +9,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution checks a payment several times: before its authorization, during it, and again
-// after a timeout. For each check, a note (a record of the payment and the answer) is written to
-// the journal. A new note about the same payment replaces the older note and takes over its data.
-// So if a subject of the payment is listed later, the institution gets only one alert.
+// An institution may check one payment several times: before authorization, during it, and again
+// after a timeout. Each check writes a note to the journal, which records the payment and the
+// answer. A new note absorbs and replaces the older note for the same payment. This way the
+// institution receives only one alert if a party to the payment is blacklisted later.
 
-// maxPaymentAge is the time after the first check, in milliseconds, in which checks with the same
-// key are about the same payment.
+// Checks with the same key belong to the same payment if they occur within maxPaymentAge
+// milliseconds of the first check.
 const maxPaymentAge = 24 * 60 * 60 * 1000
 
-// paymentKey returns the key of a payment. It is a hash of the data that all checks of the payment
-// have in common: transaction id, amount, currency, payee and purpose. It is nil if the payment has
-// no transaction id, or if the id may have been shortened.
+// paymentKey returns a hash of the fields that all checks of a payment share: transaction id,
+// amount, currency, payee and purpose. It returns nil if the transaction id is missing or may have
+// been truncated.
 func (n *Note) paymentKey() []byte {
 	if n.Transaction == "" || len(n.Transaction) >= risk.MaxNameBytes {
 		return nil
@@ -33,25 +33,25 @@ func (n *Note) paymentKey() []byte {
 	return append([]byte{prefixPayment}, hash[:16]...)
 }
 
-// payee returns the payee with the lowest kind, as package check does for velocity. It is zero if
-// there is no payee.
+// payee returns the payee's identifier, or zero if there is no payee. If there are several, it
+// picks the lowest risk.Kind, as package check does for its payment counters.
 func (n *Note) payee() Key {
 	var payee Key
 	start := 0
 	for _, s := range n.Subjects {
-		asked := n.Asked[start : start+s.Asked]
+		lookups := n.Asked[start : start+s.Asked]
 		start += s.Asked
-		if s.Role == risk.RolePayee && len(asked) > 0 && (payee.Kind == 0 || s.Kind < payee.Kind) {
-			payee = Key{s.Kind, risk.OwnToken(s.Kind, asked).Token}
+		if s.Role == risk.RolePayee && len(lookups) > 0 && (payee.Kind == 0 || s.Kind < payee.Kind) {
+			payee = Key{s.Kind, risk.OwnToken(s.Kind, lookups).Token}
 		}
 	}
 	return payee
 }
 
-// paymentNote is the value under the key of a payment. It is zero if the key has no value.
+// paymentNote is the value stored under a payment's key. The zero value means not found.
 type paymentNote struct {
-	id    uint64 // id of the newest note about the payment
-	first int64  // time of the first check
+	id         uint64 // id of the payment's newest note
+	firstCheck int64  // time of the first check
 }
 
 func (t *journalTxn) paymentNote(key []byte) (p paymentNote, err error) {
@@ -67,32 +67,32 @@ func (t *journalTxn) setPaymentNote(key []byte, p paymentNote) error {
 		return nil
 	}
 	value := binary.BigEndian.AppendUint64(make([]byte, 0, 16), p.id)
-	return t.set(key, binary.BigEndian.AppendUint64(value, uint64(p.first)))
+	return t.set(key, binary.BigEndian.AppendUint64(value, uint64(p.firstCheck)))
 }
 
-// removePaymentKey removes the key of a payment when a note is removed, unless the key belongs to a
-// newer note.
+// removePaymentKey deletes the payment key of a note that is being removed, unless the key already
+// points to a newer note.
 func (t *journalTxn) removePaymentKey(id uint64, n *Note) error {
 	key := n.paymentKey()
 	if key == nil {
 		return nil
 	}
 	p, err := t.paymentNote(key)
-	if err != nil || p.first == 0 || p.id != id {
+	if err != nil || p.firstCheck == 0 || p.id != id {
 		return err
 	}
 	return t.remove(key)
 }
 
-// joinOlderNote adds the data of the older note about the same payment to n, and removes the older
-// note. It returns the time of the first check.
-func (t *journalTxn) joinOlderNote(n *Note, key []byte) (first int64, err error) {
+// joinOlderNote merges the older note for the same payment into n, and removes the older note. It
+// returns the time of the payment's first check.
+func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err error) {
 	n.Since = n.Size
 	if key == nil {
 		return n.At, nil
 	}
 	p, err := t.paymentNote(key)
-	if err != nil || p.first == 0 || n.At-p.first >= maxPaymentAge {
+	if err != nil || p.firstCheck == 0 || n.At-p.firstCheck >= maxPaymentAge {
 		return n.At, err
 	}
 	old, err := t.note(p.id)
@@ -100,19 +100,20 @@ func (t *journalTxn) joinOlderNote(n *Note, key []byte) (first int64, err error)
 		return n.At, err
 	}
 	t.counts.Joined++
-	return p.first, t.forget(p.id, old)
+	return p.firstCheck, t.forget(p.id, old)
 }
 
-// join adds the subjects of an older note that n lacks, and the listings of these subjects that the
-// institution was informed about. It returns false if the result would be too large for one note.
+// join merges old into n. The result contains the subjects of both notes, and the listings already
+// reported to the institution for each subject. It returns false if the result would be too large.
 func (n *Note) join(old *Note) bool {
-	// The note with the larger ledger size has the listings that the institution was informed about
-	// last. This can be the older note, if there was an alert about it during the newer check.
+	// Start from the note with the larger ledger size, because it reflects the latest information
+	// sent to the institution. That can be the older note, if an alert updated it while the newer
+	// check was running.
 	latest, other := n, old
 	if old.Size > n.Size {
 		latest, other = old, n
 	}
-	subjects, asked, listings := slices.Clone(latest.Subjects), slices.Clone(latest.Asked), slices.Clone(latest.Told)
+	subjects, lookups, listings := slices.Clone(latest.Subjects), slices.Clone(latest.Asked), slices.Clone(latest.Told)
 	start := 0
 	for i, s := range other.Subjects {
 		tokens := other.Asked[start : start+s.Asked]
@@ -126,15 +127,15 @@ func (n *Note) join(old *Note) bool {
 				listings = append(listings, t)
 			}
 		}
-		subjects, asked = append(subjects, s), append(asked, tokens...)
+		subjects, lookups = append(subjects, s), append(lookups, tokens...)
 	}
-	if len(subjects) > risk.MaxSubjects || len(asked) > risk.MaxAsked {
+	if len(subjects) > risk.MaxSubjects || len(lookups) > risk.MaxAsked {
 		return false
 	}
 	n.Since = min(n.Size, old.Size)
 	if len(listings) > len(latest.Told) {
-		n.Since = 0 // two of the listings may belong to one case, so search again
+		n.Since = 0 // two listings may belong to one case, so search again
 	}
-	n.Subjects, n.Asked, n.Told, n.Size = subjects, asked, listings, latest.Size
+	n.Subjects, n.Asked, n.Told, n.Size = subjects, lookups, listings, latest.Size
 	return true
 }

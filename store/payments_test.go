@@ -9,14 +9,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// withSubject adds a subject to a note.
 func (n *Note) withSubject(kind risk.Kind, role risk.Role, token int) *Note {
 	n.Subjects = append(n.Subjects, NoteSubject{Kind: kind, Role: role, Asked: 1})
 	n.Asked = append(n.Asked, risk.Asked{Kind: kind, Epoch: 1, Token: tokenOf(token)})
 	return n
 }
 
-// countKeys counts the keys in a journal, except for the record that each transaction writes.
+// countKeys counts the keys in the journal, excluding the metadata record.
 func (j *Journal) countKeys(t fataler) (n int) {
 	t.Helper()
 	err := j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
@@ -36,7 +35,7 @@ func (j *Journal) countKeys(t fataler) (n int) {
 }
 
 func TestChecksOfOnePaymentHaveOneNote(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		changeNote func(*Note)
 		wantNotes  int
 	}{
@@ -57,27 +56,27 @@ func TestChecksOfOnePaymentHaveOneNote(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 3 * day})
 			defer j.Close()
-			first, changeNote := noteOf(1, 2, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 2, startTime+minute)
+			first, second := noteOf(1, 2, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 2, startTime+minute)
 			if name == "an id that may have been shortened" {
-				c.changeNote(first)
+				tc.changeNote(first)
 			}
-			c.changeNote(changeNote)
-			j.mustWrite(t, startTime, first, noteOf(2, 1, startTime), changeNote)
-			if s := j.Stats(); s.Notes != uint64(c.wantNotes+1) {
-				t.Errorf("%d notes are kept, want %d and the note of another payment", s.Notes, c.wantNotes)
+			tc.changeNote(second)
+			j.mustWrite(t, startTime, first, noteOf(2, 1, startTime), second)
+			if s := j.Stats(); s.Notes != uint64(tc.wantNotes+1) {
+				t.Errorf("got %d notes, want %d plus one for the unrelated payment", s.Notes, tc.wantNotes)
 			}
 			if err := j.SearchAll(ctx, findOneAlert); err != nil {
 				t.Fatal(err)
 			}
-			if list, _, err := j.Alerts(0, 10); err != nil || len(list) != c.wantNotes+1 {
-				t.Errorf("%d alerts, %v; want %d and the alert of another payment", len(list), err, c.wantNotes)
+			if list, _, err := j.Alerts(0, 10); err != nil || len(list) != tc.wantNotes+1 {
+				t.Errorf("got %d alerts, %v; want %d plus one for the unrelated payment", len(list), err, tc.wantNotes)
 			}
 			if got := j.findTransactions(t, Key{risk.KindDevice, tokenOf(5)}); len(got) != 1 {
 				t.Errorf("the device of the first check is found in %v, want one payment", got)
 			}
 			j.mustWrite(t, startTime+5*day)
-			if s, leftKeys := j.Stats(), j.countKeys(t); s.Notes != 0 || s.Bytes != 0 || leftKeys != 0 {
-				t.Errorf("after all notes have expired, the journal has %+v and %d keys", s, leftKeys)
+			if s, numKeys := j.Stats(), j.countKeys(t); s.Notes != 0 || s.Bytes != 0 || numKeys != 0 {
+				t.Errorf("after all notes have expired, the journal has %+v and %d keys", s, numKeys)
 			}
 		})
 	}
@@ -89,23 +88,23 @@ func (n *Note) addSubjects(subjects int) {
 	}
 }
 
-// When two notes are joined, the result has the latest answer that the institution got: from the
-// newest check, or from an alert that came during this check.
+// A merged note must hold the latest answer sent to the institution. That answer comes either from
+// the newest check or from an alert sent during that check.
 func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
 	listing := func(leaf uint64, subject uint8, advice risk.Advice) Told {
 		return Told{Listing: risk.ListingID{Leaf: leaf}, Subject: subject, Advice: advice}
 	}
-	for name, c := range map[string]struct {
-		sizes [2]uint64 // ledger sizes of the older note and of the newer one
-		want  string
-		since uint64
+	for name, tc := range map[string]struct {
+		sizes     [2]uint64 // ledger sizes of the older and the newer note
+		want      string
+		wantSince uint64
 	}{
 		"the answer of the newest check":   {[2]uint64{5, 6}, "[{2.0 0 deny} {3.0 1 limit}]", 0},
 		"an alert during the newest check": {[2]uint64{7, 6}, "[{1.0 0 step_up} {3.0 1 limit}]", 6},
 	} {
 		older, newer := noteOf(1, 1, startTime).withSubject(risk.KindDevice, risk.RolePayer, 5), noteOf(1, 1, startTime)
 		older.Told, newer.Told = []Told{listing(1, 0, risk.StepUp), listing(3, 1, risk.Limit)}, []Told{listing(2, 0, risk.Deny)}
-		older.Size, newer.Size = c.sizes[0], c.sizes[1]
+		older.Size, newer.Size = tc.sizes[0], tc.sizes[1]
 		if !newer.join(older) {
 			t.Fatalf("%s: the notes are not joined", name)
 		}
@@ -113,8 +112,8 @@ func TestJoinedNoteHasTheLatestAnswer(t *testing.T) {
 		for _, told := range newer.Told {
 			got = append(got, fmt.Sprintf("{%s %d %s}", told.Listing, told.Subject, told.Advice))
 		}
-		if fmt.Sprint(got) != c.want || newer.Size != max(c.sizes[0], c.sizes[1]) || newer.Since != c.since || len(newer.Subjects) != 2 {
-			t.Errorf("%s: the note has the listings %v at size %d, and is searched from size %d; want %s", name, got, newer.Size, newer.Since, c.want)
+		if fmt.Sprint(got) != tc.want || newer.Size != max(tc.sizes[0], tc.sizes[1]) || newer.Since != tc.wantSince || len(newer.Subjects) != 2 {
+			t.Errorf("%s: got listings %v, Size %d, Since %d; want listings %s", name, got, newer.Size, newer.Since, tc.want)
 		}
 	}
 }

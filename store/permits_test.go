@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A permission allows an acquirer to use a product, and all institutions can read it. So in the
-// state and in a backup, it has the acquirer's code, and neither its reporter id (the pseudonym
-// under which it reports) nor a merchant.
+// A permit allows an acquirer to use a product. Every institution can read permits, so a permit
+// identifies the acquirer only by its public code. It must not reveal any merchant, or the
+// pseudonym under which the acquirer reports.
 func TestPermitsHaveNeitherReporterNorMerchant(t *testing.T) {
 	log := newTestLog()
 	codes := risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{{Kinds: risk.KindsWithCodes, Names: []risk.InstitutionName{{Name: "0102"}}}}}
@@ -31,7 +31,7 @@ func TestPermitsHaveNeitherReporterNorMerchant(t *testing.T) {
 	for name, s := range map[string]*Store{"state": s, "backup": restored} {
 		permits, err := s.Permits()
 		if err != nil || len(permits) != 2 || permits[0].Product != "app" || permits[0].Acquirer != "0102" || permits[1].State != risk.PermitRefused {
-			t.Errorf("the %s has %v, %v", name, permits, err)
+			t.Errorf("%s: got permits %v, %v", name, permits, err)
 		}
 		records := 0
 		err = s.Records(context.Background(), func(risk.Head) error { return nil }, func(key, value []byte) error {
@@ -50,7 +50,7 @@ func TestPermitsHaveNeitherReporterNorMerchant(t *testing.T) {
 			return nil
 		})
 		if err != nil || records != 2 {
-			t.Errorf("the %s has %d records, %v", name, records, err)
+			t.Errorf("%s: got %d records, %v; want 2", name, records, err)
 		}
 	}
 }

@@ -6,55 +6,54 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rowReader reads the next listing before it is needed. This is useful while a transaction changes
-// listings in the order in which they are stored, as it does if an institution reports the same
-// list every night. A search through badger's tables for each record would cost five times as much
-// as reading the next record from an iterator. So after the transaction has read two neighbours,
-// which begin a row, rowReader reads the next listing. This listing is used only if package risk
-// asks for it next. Any other listing is found by a search, so the result is the same as without
-// reading ahead.
-type rowReader struct {
-	isInRow     bool           // two neighbours were read, so listings are read ahead
-	lastListing risk.ListingID // the last listing of the row
-	skipped     int            // listings outside the row that were read since lastListing
-	nextListing recent         // the listing after lastListing, if it was read ahead
-	txn         *badger.Txn    // reads the state before this transaction
+// readAheadState speeds up transactions that change listings in storage order. This is typical when
+// an institution reports the same list every night. Reading the next record from an iterator costs
+// a fifth of a lookup in badger's tables.
+//
+// When a transaction reads two nearby listings, a sequential run begins, and the following listing
+// is prefetched. The prefetched listing is used only if package risk requests it. Any other listing
+// is looked up as usual, so prefetching never changes the result.
+type readAheadState struct {
+	isInRun     bool           // a sequential run is in progress
+	lastListing risk.ListingID // the last listing of the run
+	skipped     int            // reads outside the run since lastListing
+	nextListing recent         // the prefetched listing, if any
+	txn         *badger.Txn    // reads the state as of before this transaction
 	it          *badger.Iterator
-	changed     map[risk.ListingID]bool // listings that this transaction has changed
+	changed     map[risk.ListingID]bool // listings changed by this transaction
 }
 
-// maxSkipped is how many listings of a row a transaction can leave out, and how many other listings
-// it can read in between, before the row ends. A list can have some more or fewer subjects than the
-// night before.
+// maxSkipped is the largest gap that a run tolerates, and also the number of unrelated reads that
+// it tolerates. A list may differ slightly from the previous night's list.
 const maxSkipped = 8
 
-// recordSearch records that a listing was found by a search, and not by reading ahead.
-func (a *rowReader) recordSearch(id risk.ListingID) {
+// recordSearch updates the run after a listing had to be looked up.
+func (a *readAheadState) recordSearch(id risk.ListingID) {
 	isNear := id.Leaf == a.lastListing.Leaf && id.Item > a.lastListing.Item && id.Item-a.lastListing.Item <= maxSkipped
-	if !isNear && a.isInRow && a.skipped < maxSkipped {
+	if !isNear && a.isInRun && a.skipped < maxSkipped {
 		a.skipped++
 		return
 	}
-	a.isInRow, a.lastListing, a.skipped, a.nextListing = isNear, id, 0, recent{}
+	a.isInRun, a.lastListing, a.skipped, a.nextListing = isNear, id, 0, recent{}
 }
 
-// useNext makes the listing that was read ahead the recent one; see [recent].
+// useNext moves the prefetched listing into c.recent, the cache of the last listing read.
 func (c *stateTxn) useNext() {
 	a := &c.ahead
 	c.recent, a.lastListing, a.skipped, a.nextListing = a.nextListing, a.nextListing.id, 0, recent{}
 }
 
-// hasNext reads the listing after the row, if this was not done yet. It returns false if there is
-// no such listing, or if this transaction has changed it.
+// hasNext prefetches the next listing of the run if necessary, and reports whether it is usable. It
+// is not usable if this transaction has changed it.
 func (c *stateTxn) hasNext() bool {
 	a := &c.ahead
-	if a.isInRow && a.nextListing.raw == nil {
-		a.isInRow = c.readAhead()
+	if a.isInRun && a.nextListing.raw == nil {
+		a.isInRun = c.readAhead()
 	}
-	return a.isInRow && !a.changed[a.nextListing.id]
+	return a.isInRun && !a.changed[a.nextListing.id]
 }
 
-// readAhead reads the listing after the row from the iterator.
+// readAhead reads the listing after lastListing into nextListing, and reports whether it succeeded.
 func (c *stateTxn) readAhead() bool {
 	a := &c.ahead
 	if a.it == nil {
@@ -75,15 +74,15 @@ func (c *stateTxn) readAhead() bool {
 	return err == nil && len(raw) > 0
 }
 
-func (a *rowReader) close() {
+func (a *readAheadState) close() {
 	if a.it != nil {
 		a.it.Close()
 		a.txn.Discard()
 	}
 }
 
-// guessLink returns the link of a key without reading it, if the link leads to the recent listing
-// or to the listing that was read ahead.
+// guessLink tries to derive the link for k from c.recent or from the prefetched listing, which
+// saves a lookup. A link is the index entry that points from a key to its newest listing.
 func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 	if !c.canGuess || c.replaying || c.changed[risk.TableNetwork] || k.Beside != (risk.ListingID{}) {
 		return link{}, false
@@ -101,10 +100,10 @@ func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 	return l, ok
 }
 
-// linkTo returns the link of a key if it certainly leads to the given listing. Two facts prove this
-// without reading the link. The listing is current, so no other listing can have replaced it. And
-// the sum over the links of its token (see linkSum) is the same as if this link, with the version
-// of the listing's record, was the only one.
+// linkTo returns the link for k if it provably points to the listing r. Two conditions prove this
+// without reading the link. First, r has not ended, so no other listing can have replaced it.
+// Second, the checksum of all links of k's token (see linkSum) equals the checksum of this link
+// alone.
 func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 	if !r.isCurrentAt(c.meta.lastAt) || r.key != k {
 		return link{}, false
@@ -117,8 +116,8 @@ func (c *stateTxn) linkTo(r *recent, k risk.ListingKey) (link, bool) {
 	return link{to: r.id, version: r.version, exists: true}, true
 }
 
-// isCurrentAt reports whether a listing is current and this transaction has not changed it. If so,
-// r.key is set.
+// isCurrentAt reports whether the listing has not ended and is unchanged by this transaction. If
+// so, r.key is set.
 func (r *recent) isCurrentAt(now int64) bool {
 	if r.raw != nil && !r.isWritten && !r.isKeyRead {
 		r.isKeyRead = true
@@ -127,8 +126,8 @@ func (r *recent) isCurrentAt(now int64) bool {
 	return r.isCurrent
 }
 
-// currentKey returns the key of a listing. It returns false if the listing is not current or was
-// revised, or if its body is not stored with its record.
+// currentKey returns the key of a listing. It returns false if the listing has ended or was
+// revised, or if its body is stored separately.
 func currentKey(id risk.ListingID, raw []byte, now int64) (k risk.ListingKey, isCurrent bool) {
 	record, rawBody, err := splitListing(raw)
 	if err != nil || rawBody == nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reportNightly makes an institution report one list again and again. Between the reports, random
-// changes are made to listings of this list.
+// reportNightly reports a list, and then performs count random steps, such as reporting part of the
+// list again, lifting listings or advancing the time.
 func (log *testLog) reportNightly(t *rapid.T, count int) {
 	list := make([]int, 40)
 	for i := range list {
@@ -47,8 +47,8 @@ func (log *testLog) reportNightly(t *rapid.T, count int) {
 	}
 }
 
-// The outcomes, the root and the links in each [Cut] must be the same with and without reading
-// ahead.
+// Reading ahead must not affect the outcomes, the ledger root, or the index changes reported in
+// each [Cut].
 func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 	t.Parallel()
 	baseDir, guessedLinks := t.TempDir(), 0
@@ -61,19 +61,19 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 		log := newTestLog()
 		log.reportNightly(t, rapid.IntRange(2, 20).Draw(t, "nights"))
 		recorder, aheadCuts, plainCuts := &cutRecorder{}, []Cut(nil), []Cut(nil)
-		a := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c Cut) {
+		aheadStore := openStore(t, filepath.Join(dir, "ahead"), Options{Lacks: recorder.isUnlisted, OnCut: func(c Cut) {
 			recorder.onCut(c)
 			aheadCuts = append(aheadCuts, c)
 		}, Sum: func(version uint64, k Key) (uint16, bool) {
 			guessedLinks++
 			return recorder.sum(version, k)
 		}})
-		defer a.Close()
-		b := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c Cut) { plainCuts = append(plainCuts, c) }})
-		defer b.Close()
+		defer aheadStore.Close()
+		plainStore := openStore(t, filepath.Join(dir, "plain"), Options{OnCut: func(c Cut) { plainCuts = append(plainCuts, c) }})
+		defer plainStore.Close()
 		for from := 0; from < len(log.entries); {
 			to := min(len(log.entries), from+rapid.IntRange(1, 5).Draw(t, "cut"))
-			got, want := mustApply(t, a, log.entries[from:to]), mustApply(t, b, log.entries[from:to])
+			got, want := mustApply(t, aheadStore, log.entries[from:to]), mustApply(t, plainStore, log.entries[from:to])
 			for i := range want {
 				if got[i].Head != want[i].Head || !slices.Equal(got[i].Result.Outcomes, want[i].Result.Outcomes) {
 					t.Fatalf("entry %d: %v %v; want %v %v", from+i+1, got[i].Head, got[i].Result.Outcomes, want[i].Head, want[i].Result.Outcomes)
@@ -86,12 +86,12 @@ func TestReadingAheadDoesNotChangeTheResult(t *testing.T) {
 				t.Fatalf("transaction %d has linked %v and unlinked %v; want %v and %v", i, aheadCuts[i].Linked, aheadCuts[i].Unlinked, plainCuts[i].Linked, plainCuts[i].Unlinked)
 			}
 		}
-		requireSameState(t, "reading ahead", a, b)
-		if _, err := a.VerifyAll(ctx); err != nil {
+		requireSameState(t, "reading ahead", aheadStore, plainStore)
+		if _, err := aheadStore.VerifyAll(ctx); err != nil {
 			t.Fatalf("verify: %v", err)
 		}
 	})
 	if guessedLinks == 0 {
-		t.Error("no link was guessed, so the test has checked nothing")
+		t.Error("no link was guessed, so the optimization was not exercised")
 	}
 }

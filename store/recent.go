@@ -8,20 +8,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// recent is the listing that a transaction has read or written last, with the value that is stored
-// under its key. Package risk reads a record, then the body that is stored with it, and then
-// changes the record. Without this copy, badger would search its tables five times for these steps.
+// recent caches the stored value of the listing that a transaction last read or wrote. Package risk
+// reads a record, then reads the body stored with it, and then changes the record. Without this
+// cache, those steps would cost five lookups in badger.
 type recent struct {
 	id        risk.ListingID
-	raw       []byte // nil if there is no recent listing
-	version   uint64 // badger's version; after a write by this transaction, the previous version
-	isWritten bool   // this transaction has written it
+	raw       []byte // nil if the cache is empty
+	version   uint64 // badger's version, before any write by this transaction
+	isWritten bool   // written by this transaction
 
 	isKeyRead, isCurrent bool // see isCurrentAt
 	key                  risk.ListingKey
 }
 
-// read returns the value of a key and its version. The value is nil if there is none.
+// read returns the value and version of a key, using the cache for listings. The value is nil if
+// the key does not exist.
 func (c *stateTxn) read(key []byte) (raw []byte, version uint64, err error) {
 	if key[0] != risk.TableListings {
 		return c.search(key)
@@ -54,19 +55,20 @@ func (c *stateTxn) search(key []byte) (raw []byte, version uint64, err error) {
 	return raw, item.Version(), err
 }
 
-// recordWrite records the new value of a key. The value is nil if the key was deleted.
+// recordWrite updates the cache after a write. The value is nil if the key was deleted.
 func (c *stateTxn) recordWrite(key, value []byte) {
 	if key[0] != risk.TableListings {
 		return
 	}
 	id := risk.ParseListingRecordKey(key)
 	c.recent = recent{id: id, raw: value, version: c.txn.ReadTs(), isWritten: true}
-	if id.Leaf < c.store.now.Load().head.Size { // listings of new leaves are not read ahead
+	if id.Leaf < c.store.now.Load().head.Size { // new listings are never read ahead
 		c.ahead.changed[id] = true
 	}
 }
 
-// body returns a body, whether it is stored with its listing's record or under its own key.
+// body returns an item's body. The body is stored either with the listing's record or under a
+// separate key.
 func (c *stateTxn) body(id risk.ItemID) (risk.Body, error) {
 	if c.recent.raw != nil && c.recent.id == id {
 		if _, rawBody, err := splitListing(c.recent.raw); err != nil || rawBody != nil {

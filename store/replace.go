@@ -10,35 +10,36 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// ReplaceState replaces the state in dir by the state that [ReadArchive] has made in source.
-// Neither state may be open. After a crash, dir has one of the two states, and it is complete.
+// ReplaceState replaces the state in dir with the state that [ReadArchive] created in source.
+// Neither state may be open. After a crash, dir contains either the complete old state or the
+// complete new state.
 func ReplaceState(dir, source string) error {
 	s, sourceStore := &Store{dir: dir}, &Store{dir: source}
-	old, err := s.current()
+	oldName, err := s.current()
 	if err != nil {
 		return err
 	}
-	built, err := sourceStore.current()
+	sourceName, err := sourceStore.current()
 	if err != nil {
 		return err
 	}
-	name, err := nameAfter(old)
+	newName, err := nameAfter(oldName)
 	if err != nil {
 		return err
 	}
-	next := filepath.Join(dir, name)
-	if err := os.RemoveAll(next); err != nil { // left over from an attempt that crashed
+	newPath := filepath.Join(dir, newName)
+	if err := os.RemoveAll(newPath); err != nil { // left over from an attempt that crashed
 		return err
 	}
-	if err := os.Rename(filepath.Join(source, built), next); err != nil {
+	if err := os.Rename(filepath.Join(source, sourceName), newPath); err != nil {
 		return fmt.Errorf("replace the state: %w", err)
 	}
 	// If we crash here, the next start removes the new state.
 	fault.Point("store: restore before CURRENT")
-	if err := errors.Join(durable.SyncDir(dir), s.setCurrent(name)); err != nil {
+	if err := errors.Join(durable.SyncDir(dir), s.setCurrent(newName)); err != nil {
 		return fmt.Errorf("replace the state: %w", err)
 	}
 	// If we crash here, the next start removes the old state.
 	fault.Point("store: restore after CURRENT")
-	return s.sweepAside(name)
+	return s.sweepAside(newName)
 }

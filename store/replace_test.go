@@ -9,8 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If the process is killed while it replaces a state, the directory must have the old or the new
-// state, and this state must be complete.
+// A crash during ReplaceState must leave either the complete old state or the complete new state.
 func TestReplaceLeavesTheOldOrTheNewState(t *testing.T) {
 	moveNewState := func(dir, source string) error {
 		return os.Rename(filepath.Join(source, "state-1"), filepath.Join(dir, "state-2"))
@@ -18,9 +17,9 @@ func TestReplaceLeavesTheOldOrTheNewState(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		replace func(dir, source string) error
-		isNewer bool
+		wantNew bool
 	}{
-		{"killed before the new state is named", moveNewState, false},
+		{"killed before CURRENT is updated", moveNewState, false},
 		{"killed before the old state is removed", func(dir, source string) error {
 			if err := moveNewState(dir, source); err != nil {
 				return err
@@ -48,14 +47,14 @@ func TestReplaceLeavesTheOldOrTheNewState(t *testing.T) {
 			if err := test.replace(dir, source); err != nil {
 				t.Fatal(err)
 			}
-			want := map[bool]risk.Head{false: oldHead, true: newHead}[test.isNewer]
+			want := map[bool]risk.Head{false: oldHead, true: newHead}[test.wantNew]
 			s = openStore(t, dir, Options{Network: log.network})
 			defer mustClose(t, s)
 			if s.Head() != want {
 				t.Errorf("the state is %v, want %v", s.Head(), want)
 			}
 			if states, err := filepath.Glob(filepath.Join(dir, "state-*")); err != nil || len(states) != 1 {
-				t.Errorf("the states %v are left, %v", states, err)
+				t.Errorf("got state directories %v, %v; want one", states, err)
 			}
 		})
 	}

@@ -2,16 +2,16 @@ package store
 
 import "github.com/dgraph-io/badger/v4"
 
-// After the active rules have changed, a node checks the payments again that the former rules had
-// stopped. If a payment can go on now, its institution gets one alert. The journal records the last
-// answer to each payment, so that the alert is not repeated, even after a restart.
+// When the active rules change, a node rechecks the payments that the previous rules stopped. If a
+// payment may now proceed, the node alerts the institution. The journal records the last answer for
+// each payment, so the alert is sent only once, even across restarts.
 
-// PaymentKey identifies a payment. All notes (records of checks) about the payment have the same
-// key.
+// PaymentKey identifies a payment. The journal's record of a check is a [Note], and all notes for
+// one payment share a key.
 type PaymentKey [16]byte
 
-// Payment returns the key of the payment. It returns false if the payment has no key, because it
-// has no usable transaction id.
+// Payment returns the key of the note's payment. It returns false if the payment has no usable
+// transaction id.
 func (n *Note) Payment() (key PaymentKey, hasKey bool) {
 	raw := n.paymentKey()
 	if raw != nil {
@@ -20,7 +20,8 @@ func (n *Note) Payment() (key PaymentKey, hasKey bool) {
 	return key, raw != nil
 }
 
-// FindPayments returns the id of the newest note about each payment. Payments without a note are left out.
+// FindPayments returns the id of the newest note for each payment. Payments without a note are
+// omitted.
 func (j *Journal) FindPayments(keys []PaymentKey) (notes map[PaymentKey]uint64, err error) {
 	notes = map[PaymentKey]uint64{}
 	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
@@ -30,7 +31,7 @@ func (j *Journal) FindPayments(keys []PaymentKey) (notes map[PaymentKey]uint64, 
 			if err != nil {
 				return err
 			}
-			if note.first != 0 {
+			if note.firstCheck != 0 {
 				notes[key] = note.id
 			}
 		}
@@ -39,10 +40,10 @@ func (j *Journal) FindPayments(keys []PaymentKey) (notes map[PaymentKey]uint64, 
 	return notes, err
 }
 
-// Rules returns the text that [Journal.SetRules] has saved last. It is empty before the first call.
+// Rules returns the value last passed to [Journal.SetRules], or "" if there is none.
 func (j *Journal) Rules() string { return j.counts.Load().Rules }
 
-// SetRules saves which rules were active when the stopped payments were last checked again.
+// SetRules records which rules were active during the last recheck of stopped payments.
 func (j *Journal) SetRules(rules string) error {
 	return j.update(func(t *journalTxn) error {
 		t.counts.Rules = rules

@@ -55,7 +55,7 @@ type stateTxn struct {
 	removed map[string]bool      // removed due times, except for listings; see isDropped
 
 	recent    recent                   // the listing that was read or written last
-	ahead     rowReader                // the listing that may be read next
+	ahead     readAheadState           // the listing that may be read next
 	canGuess  bool                     // links need not always be read; see guessLink
 	created   created                  // a new listing that waits for its body
 	dueGroups map[dueGroupAt]*dueGroup // groups of due times that were read or changed
@@ -98,7 +98,7 @@ func (s *Store) begin() *stateTxn {
 		s.links = map[risk.ListingKey]*link{}
 	}
 	net, err := risk.LoadNetwork(&reader{meta: m})
-	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: rowReader{changed: map[risk.ListingID]bool{}},
+	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: readAheadState{changed: map[risk.ListingID]bool{}},
 		store: s, meta: m.copyFor(), txn: m.gen.db.NewTransactionAt(m.version(), true),
 		changed: map[byte]bool{}, forceChanges: s.turns[:0], soonest: s.soonest, removed: map[string]bool{}, links: s.links, beside: map[risk.ListingKey][]*link{}, acts: map[risk.ListingID]map[risk.ID]bool{}, led: map[string]uint64{}, dueGroups: map[dueGroupAt]*dueGroup{}}
 }

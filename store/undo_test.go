@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// activeNotes returns the notes of the listings about a subject that are in force.
+// activeNotes returns the Note field of each listing in force for the subject.
 func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string) {
 	t.Helper()
 	list, _, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(subject))
@@ -25,8 +25,8 @@ func activeNotes(t fataler, s *Store, log *testLog, subject int) (notes []string
 	return notes
 }
 
-// If an import is undone, the listings that it has changed get their earlier bodies back. Snapshots
-// must have these bodies, too.
+// Undoing an import restores the earlier bodies of the listings that it changed. This must also
+// work on a store restored from a snapshot.
 func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	log := newTestLog()
 	var linkedTokens []Touched
@@ -39,40 +39,40 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	secondID := risk.ListingID{Leaf: from - 1, Item: 1}
 	log.publish(log.acquirer, "wrong", 1, 4)
 	log.lift(log.acquirer, secondID)
-	log.publish(log.acquirer, "wrong", 2) // this report replaces the withdrawn listing
+	log.publish(log.acquirer, "wrong", 2) // replaces the withdrawn listing
 	mustApply(t, s, log.entries[applied:])
 	if got := activeNotes(t, s, log, 1); len(got) != 1 || got[0] != "wrong" {
 		t.Fatalf("after the import, the listings of subject 1 have the notes %q", got)
 	}
 	verifyAll(t, s)
 
-	imageStore := openImageOf(t, filepath.Join(t.TempDir(), "imaged"), s)
-	defer func() { mustClose(t, imageStore) }()
-	verifyAll(t, imageStore)
+	snapshotStore := openImageOf(t, filepath.Join(t.TempDir(), "imaged"), s)
+	defer func() { mustClose(t, snapshotStore) }()
+	verifyAll(t, snapshotStore)
 
 	applied = len(log.entries)
 	to := s.Head().Size
 	log.undo(log.acquirer, from, to, firstID, secondID, risk.ListingID{Leaf: from, Item: 1}, risk.ListingID{Leaf: to - 1})
-	for name, store := range map[string]*Store{"the store": s, "an image": imageStore} {
+	for name, store := range map[string]*Store{"the store": s, "an image": snapshotStore} {
 		out := mustApply(t, store, log.entries[applied:])[0].Result.Outcomes
 		if out[0].Status != risk.StatusRestored || out[1].Status != risk.StatusRestored || out[2].Status != risk.StatusUndone || out[3].Status != risk.StatusUndone {
-			t.Errorf("%s: the undo comes to %+v", name, out)
+			t.Errorf("%s: got outcomes %+v, want two restored and two undone", name, out)
 		}
 		for subject, want := range map[int]int{1: 1, 2: 1, 3: 1, 4: 0} {
 			if got := activeNotes(t, store, log, subject); len(got) != want || want == 1 && got[0] != "true" {
-				t.Errorf("%s: the listings of subject %d have the notes %q", name, subject, got)
+				t.Errorf("%s: subject %d has unexpected notes %q", name, subject, got)
 			}
 		}
 		verifyAll(t, store)
 	}
-	requireSameState(t, "an image", imageStore, s)
-	for _, subject := range []int{1, 2} { // filters and caches have to look these subjects up again
-		if !slices.ContainsFunc(linkedTokens, func(store Touched) bool { return store.Key == Key{risk.KindIP, tokenOf(subject)} }) {
+	requireSameState(t, "an image", snapshotStore, s)
+	for _, subject := range []int{1, 2} { // filters and caches must refresh these subjects
+		if !slices.ContainsFunc(linkedTokens, func(touched Touched) bool { return touched.Key == Key{risk.KindIP, tokenOf(subject)} }) {
 			t.Errorf("the transaction does not report that subject %d has changed", subject)
 		}
 	}
 
-	log.now += 40 * day // the bodies and records of the new listings are deleted
+	log.now += 40 * day // long enough for the undone listings to be deleted
 	applied = len(log.entries)
 	log.publish(log.bank, "", 9)
 	log.publish(log.bank, "", 10)
@@ -80,8 +80,8 @@ func TestUndoneImportRestoresEarlierListings(t *testing.T) {
 	verifyAll(t, s)
 }
 
-// A subject is listed, withdrawn, listed again, and the second listing is lifted as an error. This
-// must not remove the record of the first listing before its retention ends.
+// A subject is listed, withdrawn and listed again. Lifting the second listing as an error must not
+// remove the first listing's record before its retention period ends.
 func TestClearedListingKeepsTheRecordOfAnEarlierOne(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
@@ -104,10 +104,10 @@ func TestClearedListingKeepsTheRecordOfAnEarlierOne(t *testing.T) {
 	verifyAll(t, s)
 }
 
-// The largest undo or lift names as many listings as a command can have, and each listing has as
-// many earlier versions as the state keeps. All changes of this command, including the deletion of
-// earlier versions, must fit into the smallest table in memory.
-func TestSmallestTableInMemoryHoldsTheEndOfManyVersions(t *testing.T) {
+// The worst-case undo or lift affects the maximum number of listings, each with the maximum number
+// of earlier versions. All resulting writes and deletions must fit in the smallest allowed badger
+// memtable.
+func TestLargestUndoOrLiftFitsInSmallestMemTable(t *testing.T) {
 	for _, isUndo := range []bool{false, true} {
 		log := newTestLog()
 		from := uint64(len(log.entries))

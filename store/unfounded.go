@@ -9,21 +9,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a network was founded under a newer protocol than a program knows, the program refuses the
-// founding command. It must then also refuse every later command, so its state stays empty although
-// it has read the log. This is an unfounded state. The first release makes such states in networks
-// of protocol 3 and later. This program stops at the founding command instead; see checkFounding.
-// Because the log still has the refused commands, a newer program can read them again.
+// The first command of a network is its founding command, which specifies the protocol version. The
+// first release of risknet rejects the founding command if the version is 3 or later, and then
+// rejects every later command too. Its state stays empty although it has read the log. Such a state
+// is called unfounded. The log still contains the rejected commands, so a newer release can apply
+// them again.
+//
+// The current release never creates an unfounded state. It stops at the founding command instead;
+// see checkFounding.
 
-// Unfounded reports whether the state is empty, although commands were read from the log.
+// Unfounded reports whether the state is empty even though commands were read from the log.
 func (s *Store) Unfounded() bool {
 	m := s.now.Load()
 	return m.head.Size == 0 && m.lastAt > 0
 }
 
-// CloseUnfounded closes an unfounded state. The next start opens an empty state, which reads the
-// log from the beginning. If the state has a ledger, CloseUnfounded closes it without replacing it,
-// and returns an error.
+// CloseUnfounded closes an unfounded state and discards it. The next Open starts with an empty
+// state, which reads the log from the beginning. If the state is not unfounded, CloseUnfounded only
+// closes it and returns an error.
 func (s *Store) CloseUnfounded() error {
 	if !s.Unfounded() {
 		return errors.Join(fmt.Errorf("%s has a ledger, so it is kept", s.dir), s.Close())
@@ -39,8 +42,8 @@ func (s *Store) CloseUnfounded() error {
 	return s.setCurrent(name)
 }
 
-// checkFounding returns an error if the command founds the store's own network under a newer
-// protocol than this program knows. The error stops the program.
+// checkFounding returns a fatal error if the command founds this store's network with a protocol
+// version that this release does not support.
 func (s *Store) checkFounding(res *risk.Result) error {
 	if res.Refusal == nil || res.Command == nil || res.ID != s.opts.Network {
 		return nil

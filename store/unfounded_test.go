@@ -8,15 +8,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newFoundingOfNewerProtocol returns the founding of a network under a protocol that this program
-// does not know.
+// newFoundingOfNewerProtocol returns a command that founds a network with an unsupported protocol
+// version.
 func newFoundingOfNewerProtocol() (*testLog, *risk.Signed) {
 	log := &testLog{hub: newAuthor('h', 2), now: startTime}
 	return log, log.propose(log.hub, &risk.Found{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 }
 
-// If the program did not stop, this node would stay empty for ever, and nobody would notice.
+// Otherwise the node would silently stay empty forever.
 func TestProgramStopsAtTheFoundingOfANewerProtocol(t *testing.T) {
 	log, founding := newFoundingOfNewerProtocol()
 	s, err := Open(t.TempDir(), Options{Network: founding.ID()})
@@ -26,12 +26,11 @@ func TestProgramStopsAtTheFoundingOfANewerProtocol(t *testing.T) {
 	defer s.Close()
 	applied := s.Apply(log.entries)
 	if _, isTooOld := errors.AsType[*risk.TooOldError](applied[0].Err); !isTooOld || s.Position().Index != 0 {
-		t.Errorf("the store continues to index %d with the error %v", s.Position().Index, applied[0].Err)
+		t.Errorf("got index %d, error %v; want 0 and TooOldError", s.Position().Index, applied[0].Err)
 	}
 }
 
-// A snapshot or a data directory can come from a newer program, whose network has a newer protocol
-// already.
+// A snapshot or data directory may come from a newer release that already uses a newer protocol.
 func TestStateOfANewerProtocolIsRefused(t *testing.T) {
 	log := newTestLog()
 	s, err := Open(t.TempDir(), Options{Network: log.network})
@@ -62,13 +61,13 @@ func TestStateOfANewerProtocolIsRefused(t *testing.T) {
 			}
 		}
 	}
-	t.Fatal("no record has the protocol")
+	t.Fatal("found no record that stores the protocol version")
 }
 
 func TestCloseUnfoundedStartsAnEmptyState(t *testing.T) {
 	dir := t.TempDir()
 	log, _ := newFoundingOfNewerProtocol()
-	s, err := Open(dir, Options{}) // without the network's id, the store does not stop
+	s, err := Open(dir, Options{}) // without a network id, checkFounding is skipped
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +87,7 @@ func TestCloseUnfoundedStartsAnEmptyState(t *testing.T) {
 		t.Errorf("a state with %d leaves was replaced", size)
 	}
 	if s, err = Open(dir, Options{}); err != nil || s.Head().Size != size {
-		t.Fatalf("a state of %d leaves has %d: %v", size, s.Head().Size, err)
+		t.Fatalf("after reopening: want %d leaves, got %d, %v", size, s.Head().Size, err)
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)

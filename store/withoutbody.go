@@ -10,13 +10,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// VisitListingsWithoutBody visits the listings of the newest state that are in force at a time, but
-// lack a body that checks need. This is the listing's own body, or the body of its
-// [risk.Listing.Speaker]. Only a replay has such listings: it restores an earlier state, but some
-// bodies of that time were destroyed since.
+// VisitListingsWithoutBody calls visit for each listing that is in force at the given time but is
+// missing a body that payment checks need. The missing body is either the listing's own, or the
+// body that overrides it; see [risk.Listing.Speaker].
 //
-// OwnBody is a body with the subject of the listing: the listing's own body, or else a body from
-// before a revision. If neither is left, ownBody is erased.
+// This happens only after a replay of the ledger. A replay rebuilds an earlier state, but some
+// bodies may have been destroyed since then.
+//
+// The argument ownBody lets visit identify the listing's subject. It is the listing's own body if
+// that still exists, or else the body of an earlier version. If neither exists, ownBody.Erased() is
+// true.
 func (s *Store) VisitListingsWithoutBody(ctx context.Context, at int64, visit func(l *risk.Listing, ownBody risk.Body) error) error {
 	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
@@ -55,8 +58,8 @@ func (s *Store) VisitListingsWithoutBody(ctx context.Context, at int64, visit fu
 	})
 }
 
-// earlierBody returns a body that the listing had before a revision; see [risk.EarlierVersion]. The result
-// is erased if no such body is left.
+// earlierBody returns the body of an earlier version of the listing; see [risk.EarlierVersion]. It
+// returns an erased body if none remains.
 func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error) {
 	err = walk(txn, id.AppendTo([]byte{risk.TableEarlierVersions}), func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
@@ -73,9 +76,9 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 	return body, err
 }
 
-// ProtectionsWithoutBody returns the protections of the newest state that are in force at a time, but
-// whose bodies are destroyed, so that the protected subject is unknown. Only a replay has such
-// protections.
+// ProtectionsWithoutBody returns the protections that are in force at the given time but whose
+// bodies were destroyed. A protection shields a subject from being blocked by reports alone, and
+// only its body identifies the subject. This happens only after a replay of the ledger.
 func (s *Store) ProtectionsWithoutBody(at int64) (list []*risk.Protection, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		list = nil

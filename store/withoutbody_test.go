@@ -7,15 +7,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A replay up to an earlier size lacks the bodies that were destroyed since. It returns the
-// listings and protections that checks do not find for this reason.
+// A replay of an earlier part of the ledger lacks the bodies that have been destroyed since. The
+// store must report the affected listings and protections.
 func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	log, original := newTestLog(), openStore(t, t.TempDir(), Options{})
 	defer original.Close()
 	lifted := log.publish(log.acquirer, "", 1)
 	current := log.publish(log.acquirer, "", 2)
 	caseOfTwo := log.report(log.bank, "", 0, 4, 5)
-	log.report(log.bank, "again", 0, 4) // the other identifier uses this body, too
+	log.report(log.bank, "again", 0, 4) // also overrides the body of subject 5
 	log.protect(7, 30*day)
 	mustApply(t, original, log.entries)
 	size, earlier, from := original.Head().Size, log.now, len(log.entries)
@@ -28,7 +28,7 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 		t.Errorf("right after a revision, %v lack a body", incomplete)
 	}
 	from = len(log.entries)
-	log.now += 8 * day // the old body was kept for a week, for an undo
+	log.now += 8 * day // old bodies are kept for a week, for undo
 	log.publish(log.bank, "a week later", 10)
 	mustApply(t, original, log.entries[from:])
 	if incomplete, withSubject := replayWithoutBodies(t, original, size, earlier); len(incomplete) != 2 || slices.Contains(incomplete, ids[0]) || len(withSubject) != 1 {
@@ -36,7 +36,7 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	}
 
 	from = len(log.entries)
-	log.now += 400 * day // now ended listings are removed
+	log.now += 400 * day // long enough for ended listings to be removed
 	log.publish(log.bank, "much later", 8)
 	log.publish(log.bank, "once more", 9)
 	mustApply(t, original, log.entries[from:])
@@ -45,9 +45,9 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	}
 }
 
-// replayWithoutBodies replays the first leaves with the bodies that are still kept. Incomplete are
-// the listings that lack a body. WithSubject are the incomplete listings that still have a body
-// with their subject.
+// replayWithoutBodies replays the first size ledger entries, using only the bodies that still
+// exist. It returns the listings that lack a body, and the subset of them whose subject is still
+// known.
 func replayWithoutBodies(t *testing.T, original *Store, size uint64, at int64) (incomplete, withSubject []risk.ListingID) {
 	t.Helper()
 	replayed := openStore(t, t.TempDir(), Options{})

@@ -1,6 +1,6 @@
-// Package lthash computes hashes of multisets of records. If one record changes, the hash can be
-// updated without reading the others. The digest of [Lanes] is part of the ledger, and all replicas
-// must agree on it. [Multiset] is a cheaper sum that is used within one process only.
+// Package lthash computes hashes of multisets of records. When one record changes, the hash can be
+// updated without reading the other records. The digest of [Lanes] is part of the ledger, so all
+// replicas must agree on it. [Multiset] is a cheaper hash for use within a single process.
 package lthash
 
 import (
@@ -12,24 +12,24 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Lanes are the state of an LtHash, which is a hash of a multiset. They are 1,024 numbers of 16
-// bits. Each record has an element, which is a hash of the same size. To add the record, each
-// number of its element is added to the number in the same lane, modulo 2^16. Equal multisets of
-// records have equal lanes, in whatever order the records were added and removed.
+// Lanes is the state of an LtHash, a hash of a multiset. It consists of 1,024 lanes of 16 bits.
+// Each record is hashed to an element of the same size. Adding a record adds its element lane by
+// lane, modulo 2^16. The result does not depend on the order in which records are added and
+// removed.
 //
 // The construction is by Bellare and Micciancio (A New Paradigm for Collision-Free Hashing, 1997),
 // with the parameters of Lewi, Kim, Maykov and Weis (Securing Update Propagation with Homomorphic
-// Hashing, 2019). The extendable hash of an element is BLAKE3. AES in counter mode would be faster,
-// but it is no hash.
+// Hashing, 2019). Elements are computed with BLAKE3. AES in counter mode would be faster, but it is
+// not a hash function.
 //
 //	element = BLAKE3-XOF(u16 key length | key | value), 2,048 bytes
 //	lane i  = bytes 2i and 2i+1, little-endian
 //	digest  = SHA-256("risknet/v1 state\0" | lanes)
 //
-// In memory, four lanes share a word. The code prevents carries from one lane to the next.
+// In memory, four lanes share a word. The arithmetic masks out carries between lanes.
 type Lanes [laneWords]uint64
 
-// Size is the number of bytes that the lanes take when they are stored.
+// Size is the size of encoded [Lanes] in bytes.
 const Size = 2048
 
 const (
@@ -38,7 +38,7 @@ const (
 	highBits  = 0x8000_8000_8000_8000
 )
 
-// Hasher computes the elements of records. It reuses its buffers, so only one goroutine may use it.
+// Hasher computes the elements of records. It is not safe for concurrent use.
 type Hasher struct {
 	record []byte
 	hash   *blake3.Hasher
@@ -51,8 +51,8 @@ type Hasher struct {
 // hundred times as long on processors with AVX-512. TestDigestIsNotSlowedByElements detects that.
 func NewHasher() *Hasher { return &Hasher{hash: blake3.New(Size, nil)} }
 
-// expand computes the element of a record. It joins the parts of the record first, because the hash
-// is faster with one long write than with three short writes.
+// expand computes the element of a record into h.bytes. It concatenates the parts first, because
+// one long write is faster than three short writes.
 func (h *Hasher) expand(key, value []byte) {
 	h.record = binary.BigEndian.AppendUint16(h.record[:0], uint16(len(key)))
 	h.record = append(append(h.record, key...), value...)
@@ -87,7 +87,7 @@ func (l *Lanes) Remove(h *Hasher, key, value []byte) {
 	}
 }
 
-// Digest returns the digest of the state. Each leaf of the ledger has it.
+// Digest returns the digest of the multiset. Every ledger entry contains this digest of the state.
 func (l *Lanes) Digest() risk.Hash {
 	h := sha256.New()
 	h.Write([]byte("risknet/v1 state\x00"))
@@ -106,7 +106,7 @@ func (l *Lanes) Bytes() []byte {
 	return dst
 }
 
-// Parse decodes lanes that [Lanes.Bytes] has encoded.
+// Parse decodes the result of [Lanes.Bytes].
 func Parse(b []byte) (l Lanes) {
 	for i := range l {
 		l[i] = binary.LittleEndian.Uint64(b[8*i:])

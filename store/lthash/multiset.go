@@ -8,17 +8,18 @@ import (
 	"github.com/zeebo/blake3"
 )
 
-// Multiset has the number of elements and the sum of their keyed hashes, modulo 2^128. If two scans
-// of a state add the same elements in any order, their multisets are equal. So the results of the
-// scans can be compared without keeping the elements. The key is secret. Without it, nobody can
-// construct other elements with the same sum, not even the author of a false snapshot.
+// Multiset holds the number of elements and the sum of their keyed hashes, modulo 2^128. The order
+// of the elements does not matter, so two scans of a state can be compared without storing the
+// elements.
 //
-// The construction is MSet-Add-Hash by Clarke, Devadas, van Dijk, Gassend and Suh (Incremental
-// Multiset Hash Functions and Their Application to Memory Integrity Checking, 2003), with keyed
-// BLAKE3 as its function.
+// The key is secret, so an attacker who forges a snapshot cannot construct different elements with
+// the same sum. The construction is MSet-Add-Hash by Clarke, Devadas, van Dijk, Gassend and Suh
+// (Incremental Multiset Hash Functions and Their Application to Memory Integrity Checking, 2003),
+// instantiated with keyed BLAKE3.
 type Multiset struct{ Count, low, high uint64 }
 
-// KeyedHasher hashes elements with a random key that is not stored. Only one goroutine may use it.
+// KeyedHasher hashes elements with a random key that is never stored. It is not safe for concurrent
+// use.
 type KeyedHasher struct {
 	hasher *blake3.Hasher
 	bytes  [16]byte

@@ -1,5 +1,5 @@
-// Package sst reads and writes badger's tables on disk. It verifies parts of them that badger does
-// not verify, and writes them faster than badger.
+// Package sst reads and writes badger's table files. It verifies parts of a table that badger does
+// not verify, and it writes tables faster than badger does.
 package sst
 
 import (
@@ -18,20 +18,22 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Checker verifies the checksums of tables, one table after the other. It reads the files and does
-// not map them into memory. With a mapped file, a read error of the disk would end the process.
-// Checker reuses its buffer, so only one goroutine may use it.
+// Checker verifies the checksums of table files. It reads the files instead of mapping them,
+// because a disk error in a mapped file would kill the process. It is not safe for concurrent use.
 //
-// A table is blocks | index | u32 index | checksum | u32 checksum.
+// The layout of a table is:
+//
+//	blocks | index | u32 index length | checksum | u32 checksum length
 type Checker struct {
 	f    *os.File
 	data []byte
 }
 
-// tableTail is the size of the first read. It includes the checksum, and in most cases the index.
+// tableTail is the number of bytes that CheckEnds first reads from the end of a table. It covers
+// the checksum and usually the index.
 const tableTail = 64 << 10
 
-// open opens a table, and makes the buffer as large as the table.
+// open opens a table and resizes the buffer to match.
 func (c *Checker) open(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -66,18 +68,19 @@ func (c *Checker) CheckAll(path string, compression options.CompressionType) (er
 	if err := checkFooter(c.data); err != nil {
 		return err
 	}
-	opened, err := c.table(compression)
+	tbl, err := c.table(compression)
 	if err != nil {
 		return err
 	}
-	return opened.VerifyChecksum()
+	return tbl.VerifyChecksum()
 }
 
-// CheckEnds verifies the parts that badger reads when it opens a table: the index and the last
-// block. It also verifies the first block, because of a fault in badger. If a compaction cannot
-// read the first block of a table, badger assumes that it has read all following tables of the
-// merge, too, and so loses them. CheckEnds returns the first and the last key, which are valid
-// until the next call.
+// CheckEnds verifies the index and the last block, which badger reads when it opens a table. It
+// returns the table's first and last key, which are valid until the next call.
+//
+// CheckEnds also verifies the first block, to guard against a bug in badger. If a compaction cannot
+// read the first block of a table, it treats the remaining tables of the merge as finished, and
+// their data is lost.
 func (c *Checker) CheckEnds(path string, compression options.CompressionType) (first, last []byte, err error) {
 	if err := c.open(path); err != nil {
 		return nil, nil, err
@@ -89,7 +92,7 @@ func (c *Checker) CheckEnds(path string, compression options.CompressionType) (f
 	if err := c.read(tail, size); err != nil {
 		return nil, nil, err
 	}
-	index, length, err := indexIn(c.data, tail)
+	index, length, err := findIndex(c.data, tail)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -111,31 +114,31 @@ func (c *Checker) CheckEnds(path string, compression options.CompressionType) (f
 			return nil, nil, err
 		}
 	}
-	opened, err := c.table(compression) // reads the last block
+	tbl, err := c.table(compression) // reads the last block
 	if err != nil {
 		return nil, nil, err
 	}
-	it := opened.NewIterator(table.NOCACHE)
+	it := tbl.NewIterator(table.NOCACHE)
 	defer it.Close()
 	if it.Rewind(); !it.Valid() {
 		return nil, nil, errors.New("its first block cannot be read")
 	}
-	return opened.Smallest(), opened.Biggest(), nil
+	return tbl.Smallest(), tbl.Biggest(), nil
 }
 
 func (c *Checker) table(compression options.CompressionType) (*table.Table, error) {
 	return table.OpenInMemoryTable(c.data, 0, &table.Options{ChkMode: options.OnBlockRead, Compression: compression})
 }
 
-// recoverBadger turns a panic of badger, which invalid data can cause, into an error.
+// recoverBadger converts a panic into an error. Badger can panic on invalid data.
 func recoverBadger(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("%v", p)
 	}
 }
 
-// indexIn finds the index of a table. Only the bytes from tail on were read.
-func indexIn(data []byte, tail int) (from, length int, err error) {
+// findIndex returns the offset and length of a table's index. Only data[tail:] needs to be valid.
+func findIndex(data []byte, tail int) (from, length int, err error) {
 	offset := len(data)
 	for _, part := range []*int{new(int), &length} { // checksum, index
 		if offset -= 4; offset < tail {
@@ -151,8 +154,7 @@ func indexIn(data []byte, tail int) (from, length int, err error) {
 	return offset, length, nil
 }
 
-// checkFooter verifies the checksum of a table's index. Badger would read wrong lengths in a
-// damaged index, and end the process.
+// checkFooter verifies the checksum of a table's index. A damaged index would crash badger.
 func checkFooter(data []byte) error {
 	rest, sum, ok := cutTail(data)
 	if !ok {
@@ -169,7 +171,7 @@ func checkFooter(data []byte) error {
 	return y.VerifyChecksum(index, &want)
 }
 
-// cutTail splits off the part before a u32 length at the end.
+// cutTail splits b, which has the layout rest | part | u32 length of part.
 func cutTail(b []byte) (rest, part []byte, ok bool) {
 	n := len(b) - 4
 	if n < 0 {

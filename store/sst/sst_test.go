@@ -12,7 +12,7 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 )
 
-// writeTable returns a directory with one table, which has the keys 0 to 999.
+// writeTable writes a table with the keys 0 to 999, and returns its directory.
 func writeTable(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -46,7 +46,7 @@ func TestDamageAnywhereInATableIsFound(t *testing.T) {
 	var c Checker
 	first, last, err := c.CheckEnds(path, options.None)
 	if err != nil || first[7] != 0 || binary.BigEndian.Uint64(last) != 999 {
-		t.Errorf("the ends are %x and %x, %v", first, last, err)
+		t.Errorf("got first key %x, last key %x, %v; want 0 and 999", first, last, err)
 	}
 	if err := c.CheckAll(path, options.None); err != nil {
 		t.Error(err)
@@ -62,7 +62,7 @@ func TestDamageAnywhereInATableIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := c.CheckAll(path, options.None); err == nil {
-			t.Errorf("the damage of byte %d of %d is not found", offset, len(data))
+			t.Errorf("CheckAll missed a flipped bit in byte %d of %d", offset, len(data))
 		}
 	}
 }
