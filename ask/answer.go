@@ -24,6 +24,16 @@ const (
 // nothing.
 type Answer struct {
 	Advice Advice `json:"advice"`
+	// Settlement says what to do with the payee's money: DelaySettlement, HoldFunds, or nothing
+	// special if it is empty. Pass it to your settlement system whatever the Advice is, even Allow.
+	Settlement Advice `json:"settlement"`
+	// SettlementUntilMillis is when the delay ends, in Unix milliseconds. It is zero if Settlement
+	// has no fixed end. In either case, check again before you pay out.
+	SettlementUntilMillis int64 `json:"settlementUntilMs,string"`
+	// PayerWarning is a neutral sentence to show to the payer if the merchant may not deliver what
+	// is paid in advance. PayerWarningZH is the same in Chinese. Both are usually empty.
+	PayerWarning   string `json:"payerWarning"`
+	PayerWarningZH string `json:"payerWarningZh"`
 	// Unenforced means that your institution has not gone live on the network yet. Let your
 	// existing system decide, and log the advice.
 	Unenforced bool `json:"unenforced"`
@@ -75,6 +85,8 @@ type Exit struct {
 // Authorize reports whether the payment can be authorized unconditionally: the advice is Allow or
 // Observe, and the answer is not stale. It ignores Unenforced, so test that field first. To accept
 // stale answers too, inspect Advice directly.
+//
+// Authorize is only about the payment. Settlement may still advise you to pay the merchant later.
 func (a Answer) Authorize() bool { return (a.Advice == Allow || a.Advice == Observe) && !a.Stale }
 
 // checkResponse is an Answer plus the age of the node's data, as encoded in the API's

@@ -10,7 +10,7 @@
 //	case err == nil && answer.Unenforced:
 //		// not live yet: let your old system decide, and log the advice
 //	case err == nil && answer.Authorize():
-//		// authorize
+//		// authorize, and pay the merchant later if answer.Settlement is set
 //	default:
 //		// verify the payer, or do what answer.Advice says
 //	}

@@ -25,6 +25,9 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	w.setVelocity(q)
 	w.setProducts(q)
 	w.runRules()
+	if v.Advice > risk.Observe {
+		v.Advice = w.setSettlement()
+	}
 	if v.Advice == risk.StepUp {
 		w.applyIdentityCheck(q)
 	}
@@ -40,12 +43,15 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 }
 
 // Review answers a query from the current listings and exceptions alone. It runs no rules and
-// counts no payment.
+// counts no payment. The advice is the strictest one, even if it is about the payee's money.
 func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
 	}
 	q.work.countLookups()
+	if v.Advice > risk.Observe {
+		q.work.setSettlement()
+	}
 	q.work.finish()
 	return nil
 }
@@ -82,8 +88,9 @@ func (w *work) reset(view *View, q *Query) {
 		q.Foreign.reset()
 	}
 	w.period = view.rules.periodAt(w.now)
-	w.inForce, w.matching = w.inForce[:0], w.matching[:0]
+	w.subjects, w.inForce, w.matching = q.Subjects, w.inForce[:0], w.matching[:0]
 	w.resetTallies()
+	w.resetPayee()
 	w.facts.ResetOnly(w.setFacts)
 	w.setFacts = rules.Named{}
 	w.facts.Payment = q.Payment
@@ -164,6 +171,7 @@ func (w *work) findListings(q *Query, last bool) bool {
 			if q.Foreign != nil {
 				q.Foreign.addListings(asked.Token, list, w.now)
 			}
+			w.addDelayStarts(s, list)
 			w.addMatching(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, first)
 		}
 		w.weighListings(s, first, isReplaced)
@@ -243,8 +251,8 @@ func (w *work) runRules() {
 func (w *work) runProgram(program *rules.Program, d *rules.Decision) {
 	program.Decide(&w.facts, d)
 	w.verdict.Advice = max(w.verdict.Advice, d.Advice)
-	for i, r := range d.Fired {
-		w.addReason(ruleReason(r, d.Given[i]))
+	for i := range d.Fired {
+		w.addReason(w.firedReason(d, i))
 	}
 	for _, r := range d.Failed {
 		w.addReason(failedReason(r, program.OnError(w.phase)))
@@ -272,7 +280,8 @@ func (w *work) finish() {
 	}
 	clear(w.inForce)
 	clear(w.matching)
-	w.view, w.exceptions, w.verdict = nil, nil, nil
+	w.resetPayee()
+	w.view, w.exceptions, w.verdict, w.subjects = nil, nil, nil, nil
 }
 
 // Explain returns how each rule decided in the last check of a query. The rules of the former set

@@ -79,6 +79,9 @@ type Batch struct {
 	// Policy is nil if the active policy has not changed.
 	Policy *risk.Policy
 
+	// Protocol is the protocol in force. It is zero if the protocol has not changed.
+	Protocol uint32
+
 	// Protected has all protections. It is nil if they have not changed.
 	Protected []*risk.Protected
 }
@@ -177,6 +180,9 @@ func (v *View) update(b *Batch, sets *nextRules) {
 	v.Version, v.Head, v.Time = b.Version, b.Head, b.Time
 	if b.Policy != nil {
 		v.policy = b.Policy
+	}
+	if b.Protocol != 0 {
+		v.protocol = b.Protocol
 	}
 	if b.Protected != nil {
 		v.protections = risk.NewShelter(b.Protected)

@@ -63,16 +63,16 @@ func (f *Foreign) addRemaining(w *work) {
 	for i := range w.facts.ByKind {
 		facts.ByKind[i] = withoutListings(&w.facts.ByKind[i])
 	}
-	f.addUnlisted(w.period.program, &facts)
+	f.addUnlisted(w, w.period.program, &facts)
 	if w.period.replacements != nil {
-		f.addUnlisted(w.period.replacements, &facts)
+		f.addUnlisted(w, w.period.replacements, &facts)
 	}
 }
 
-func (f *Foreign) addUnlisted(program *rules.Program, facts *rules.Facts) {
+func (f *Foreign) addUnlisted(w *work, program *rules.Program, facts *rules.Facts) {
 	program.Decide(facts, &f.decision)
-	for i, r := range f.decision.Fired {
-		f.Unlisted = append(f.Unlisted, ruleReason(r, f.decision.Given[i]))
+	for i := range f.decision.Fired {
+		f.Unlisted = append(f.Unlisted, w.firedReason(&f.decision, i))
 	}
 	for _, r := range f.decision.Failed {
 		f.Unlisted = append(f.Unlisted, failedReason(r, program.OnError(facts.Payment.Phase)))

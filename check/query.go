@@ -73,6 +73,7 @@ type work struct {
 	view       *View
 	exceptions *Exceptions // exceptions that count for the caller
 	verdict    *risk.Verdict
+	subjects   []Subject // of the query
 	now        int64
 	phase      risk.Phase
 
@@ -84,6 +85,7 @@ type work struct {
 	decision        rules.Decision
 	inForce         []subjectListing
 	matching        []*risk.Standing // all listings of the current subject
+	payee           payeeListings
 	anyTally        tally
 	roleTallies     [risk.Roles]tally
 	kindTallies     [risk.Kinds]tally

@@ -19,6 +19,9 @@ func (c *Checker) CheckAgain(q *Query, earlier *rules.Facts, v *risk.Verdict) er
 	w.wasAnswered = true
 	w.runRules()
 	w.wasAnswered = false
+	if v.Advice > risk.Observe {
+		v.Advice = w.setSettlement()
+	}
 	w.finish()
 	return nil
 }

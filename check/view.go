@@ -19,6 +19,7 @@ type View struct {
 	ProgramVersion uint32         // of Program; not RulesVersion if that does not compile
 
 	rules       *activeRules  // the rule sets that run
+	protocol    uint32        // the protocol in force
 	policy      *risk.Policy  // how reports are weighed
 	protections *risk.Shelter // the subjects under protection
 	source      Source        // nil until there is a state

@@ -37,13 +37,18 @@ func (w *work) weighListings(s *Subject, first int, isReplaced bool) {
 	if len(found) > 0 {
 		weight := w.view.policy.Weigh(w.now, w.matching)
 		hard := weight.Authority && weight.AtMost == risk.Deny
+		isProtected := false
 		if p := w.findProtection(s); p != nil && !hard {
+			isProtected = true
 			weight.AtMost = min(weight.AtMost, risk.StepUp)
 			w.addReason(protectedReason(p, found[0].subject))
 		}
 		w.verdict.Listed = true
 		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.PartVictim }) {
 			w.verdict.Weights = append(w.verdict.Weights, risk.SubjectWeight{Subject: found[0].subject, Weight: weight})
+			if s.isOnPayeesSide() && !isProtected && (!isReplaced || hard) {
+				w.weighPrepayments(weight.AtMost)
+			}
 		}
 		for _, f := range found {
 			advice := risk.Allow
@@ -96,6 +101,10 @@ func (w *work) findProtection(s *Subject) *risk.Protected {
 func (w *work) addListing(s *Subject, st *risk.Standing, advice risk.Advice, weight *risk.Weight) {
 	w.hasTallies = true
 	f, kind := &w.facts, st.Listing.Item.Kind
+	if s.isOnPayeesSide() {
+		w.payee.listed.Add(s.Role, kind)
+		w.payee.listed.Add(s.Role, s.Kind)
+	}
 	w.addListingTo(&w.anyTally, &f.Any, st, advice, weight)
 	w.addListingTo(&w.roleTallies[s.Role], &f.ByRole[s.Role], st, advice, weight)
 	w.addListingTo(&w.kindTallies[kind], &f.ByKind[kind], st, advice, weight)

@@ -62,8 +62,7 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 		// from the answer, and we cannot restore them.
 		return s.raiseToErrorAdvice(answer, reasonUnknownExceptions, "an exception of that institution may have hidden listings", "该机构的自定义例外替代了名单信息")
 	}
-	advice, err := risk.ParseAdvice(answer.Advice)
-	if err != nil {
+	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
 		return err
 	}
 	now := wallclock.Now().UnixMilli()
@@ -84,36 +83,32 @@ func (s *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 			case exception.reporter == "" && !hasAuthorityListing(answer, int32(i)) && !slices.Contains(replacedSubjects, int32(i)):
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
-			newReasons = append(newReasons, exception.reason(int32(i)))
-			advice = max(advice, exception.advice)
+			reason := exception.reason(int32(i))
+			reason.OfPayer = s.keys.payerFirst && !subject.isOnPayeesSide()
+			newReasons = append(newReasons, reason)
 		}
 	}
 	answer.Reasons = append(answer.Reasons, newReasons...)
 	if len(replacedSubjects) > 0 && answer.Listed {
 		return replaceListings(answer, replacedSubjects)
 	}
-	answer.Advice = advice.String()
-	return nil
+	return addReasonsToAdvice(answer, len(newReasons))
 }
 
 // raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
 // least as strict as the advice configured for errors, and appends a reason.
 func (s *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
-	advice, err := risk.ParseAdvice(answer.Advice)
-	if err != nil {
-		return err
-	}
 	errorAdvice := max(s.errorAdvice, risk.StepUp)
 	if name := answer.OtherInstitution.OnError; name != "" {
+		var err error
 		if errorAdvice, err = risk.ParseAdvice(name); err != nil {
 			return err
 		}
 	}
-	answer.Advice = max(advice, errorAdvice).String()
-	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1,
+	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
 		Text:   fmt.Sprintf("a node of %s has answered, but %s", answer.OtherInstitution.Name, cause),
 		TextZh: "由其他机构的节点作出应答，" + causeZH})
-	return nil
+	return addReasonsToAdvice(answer, 1)
 }
 
 func isExceptionReason(r *apiv1.Reason) bool { return r.Rule == risk.ReasonOverride }
@@ -179,16 +174,12 @@ func replaceListings(answer *apiv1.CheckResponse, subjects []int32) error {
 	if hasReplaced && !hasOther && answer.OtherInstitution.OnError != "" {
 		answer.Reasons = append(slices.DeleteFunc(answer.Reasons, isRuleReason), answer.OtherInstitution.Unlisted...)
 	}
-	advice := risk.Allow
-	for _, r := range answer.Reasons {
-		reasonAdvice, err := risk.ParseAdvice(r.Advice)
-		if err != nil {
-			return err
+	for _, w := range answer.Weights {
+		if slices.Contains(subjects, w.Subject) {
+			w.WarnsPayer, w.DelaysSettlement, w.SettlementUntilMs = false, false, 0
 		}
-		advice = max(advice, reasonAdvice)
 	}
-	answer.Advice = advice.String()
-	return nil
+	return setMeasures(answer, risk.Measures{})
 }
 
 // isRuleReason reports whether a reason comes from a rule rather than from a listing, the input or

@@ -23,11 +23,13 @@ type Keyring struct {
 
 	// acquirers is set if the network knows products. Rules may then ask for the acquirer of a merchant.
 	acquirers bool
+	// payerFirst is set if the advice for the payer comes before the advice for the money; see [risk.Measures].
+	payerFirst bool
 }
 
 // NewKeyring makes a keyring from the answer of a node.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
-	k := &Keyring{version: in.ScopesVersion, acquirers: in.Protocol >= PermitsProtocol}
+	k := &Keyring{version: in.ScopesVersion, acquirers: in.Protocol >= PermitsProtocol, payerFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {

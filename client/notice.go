@@ -50,7 +50,7 @@ func OpenListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 // any complaints already filed.
 func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese bool) (*Notice, error) {
 	answer := d.Answer
-	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe {
+	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe && answer.GetSettlement() == "" {
 		return nil, errors.New("decision: the payment was let through, so there is nothing to tell")
 	}
 	var reasons []apiv1.AnswerReason
@@ -127,6 +127,17 @@ var measuresInChinese = map[string]string{"step_up": "要求重新核实身份",
 var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "its amount was limited", "delay_settlement": "its settlement was delayed",
 	"hold_funds": "its money was held", "deny": "it was refused"}
 
+// nameMeasures returns the texts for the advice of an answer, and for its settlement if that is a further measure.
+func nameMeasures(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
+	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
+		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))
+	}
+	if answer.Settlement != "" && answer.Settlement != answer.Advice && answer.Advice != risk.Deny.String() {
+		names = append(names, cmp.Or(texts[answer.Settlement], answer.Settlement))
+	}
+	return names
+}
+
 func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	timestamp := time.UnixMilli(d.AtMs).Format("2006-01-02 15:04 -07:00")
 	amount, transactionID := "", d.Payment.GetTransactionId()
@@ -141,7 +152,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 		if transactionID != "" {
 			text += "，交易号 " + transactionID
 		}
-		return text + "：" + cmp.Or(measuresInChinese[d.Answer.Advice], d.Answer.Advice) + "。"
+		return text + "：" + strings.Join(nameMeasures(d.Answer, measuresInChinese), "，并") + "。"
 	}
 	text := "The payment of " + timestamp
 	if amount != "" {
@@ -150,7 +161,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	if transactionID != "" {
 		text += " (" + transactionID + ")"
 	}
-	return text + ": " + cmp.Or(measures[d.Answer.Advice], d.Answer.Advice) + "."
+	return text + ": " + strings.Join(nameMeasures(d.Answer, measures), ", and ") + "."
 }
 
 // describeReasons returns one line per distinct reason. A rule is described by its own text, and a

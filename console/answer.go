@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -23,6 +24,8 @@ type answerView struct {
 	Device  bool   // the check named a device
 	AtPlace bool   // it named no device, but one payment at a terminal or in a store
 	Braked  string // names rules that ran as in the previous rule set; or empty
+	Money   string // says what to do with the payee's money; or empty
+	Warning string // the warning for the payer; or empty
 }
 
 // CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the result can
@@ -71,6 +74,9 @@ func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subject
 	if len(a.BrakedRules) > 0 {
 		a.Braked = v.format(explain.BrakedRules(a.BrakedRules))
 	}
+	if a.Warning = v.either(a.PayerWarning, a.PayerWarningZH); a.Settlement != "" {
+		a.Money = v.settlementText(response)
+	}
 	set := c.rulesOf(v, a.RulesVersion)
 	for _, r := range a.Answer.Reasons {
 		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: v.riskType(r.Code), Text: v.either(r.Text, r.TextZH)}
@@ -100,6 +106,15 @@ func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subject
 	}
 	slices.SortStableFunc(a.Rules, func(a, b ruleView) int { return rank(b) - rank(a) })
 	return a
+}
+
+// settlementText returns a sentence about what an answer advises to do with the payee's money.
+func (l locale) settlementText(response *apiv1.CheckResponse) string {
+	until := ""
+	if response.SettlementUntilMs != 0 { // with the whole date, because the answer may be old
+		until = time.UnixMilli(response.SettlementUntilMs).Format("2006-01-02 15:04 -07:00")
+	}
+	return l.format(explain.Say("Settlement: %[1]s.", "资金结算：%[1]s。", explain.Settlement(response.Settlement, until)))
 }
 
 // rank returns 2 for a rule that failed, 1 for a rule that applied, and 0 for all other rules.

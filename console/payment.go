@@ -224,11 +224,25 @@ func (l locale) subjectInSentence(s *apiv1.Subject) string {
 // verdictSentence returns the answer in one sentence. It is about the strictest reason, and prefers
 // a listing to a rule that is as strict.
 func (l locale) verdictSentence(d *apiv1.Decision, a *answerView) verdict {
+	out := l.mainReasonSentence(d, a)
+	out.Why = strings.TrimSpace(out.Why + " " + a.Money)
+	return out
+}
+
+// mainReasonSentence describes the strictest reason. If the advice is for the payer although there is a
+// stricter one for the payee's money, it describes the reason for the payer.
+func (l locale) mainReasonSentence(d *apiv1.Decision, a *answerView) verdict {
 	out := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
 		return out
 	}
-	mainReason := slices.MaxFunc(a.Reasons, func(x, y reasonView) int {
+	reasons := a.Reasons
+	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() {
+		if same := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool { return r.Advice != a.Advice }); len(same) > 0 {
+			reasons = same
+		}
+	}
+	mainReason := slices.MaxFunc(reasons, func(x, y reasonView) int {
 		first, _ := risk.ParseAdvice(x.Advice)
 		second, _ := risk.ParseAdvice(y.Advice)
 		if order := cmp.Compare(first, second); order != 0 {

@@ -73,6 +73,9 @@ func Entry(e *apiv1.InboxEntry) (list []Text) {
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
 		list = append(list, countText(int(e.Count), "listing", "条名单记录"))
 	}
+	if e.Settlement != "" {
+		list = append(list, explainSettlement(e))
+	}
 	return list
 }
 

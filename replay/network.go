@@ -125,7 +125,7 @@ func (n *network) open(joining map[uint32]*member, rules []byte) error {
 		if err != nil {
 			return err
 		}
-		first := check.Batch{Version: n.store.Version(), Head: n.store.Head(), Time: n.now,
+		first := check.Batch{Version: n.store.Version(), Head: n.store.Head(), Time: n.now, Protocol: risk.ProtocolVersion,
 			Rules: []check.RuleSet{{Version: 1, Text: rules}}, Policy: risk.PolicyOf(risk.ProtocolVersion)}
 		if err := checker.Reset(context.Background(), node.SourceOf(n.store.Reader()), first); err != nil {
 			return err

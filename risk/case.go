@@ -1,6 +1,9 @@
 package risk
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // One report can name several identifiers: a merchant's number, its credit code, and the ID number
 // and the phone of the person behind it. Together they are one case. Each identifier has a listing
@@ -168,6 +171,7 @@ func (l *Listing) copyShared(source *Listing) {
 	l.Item.Expiry, l.Item.SourceDate = source.Item.Expiry, source.Item.SourceDate
 	l.Item.Level, l.Item.Origin = source.Item.Level, source.Item.Origin
 	l.Cause, l.Dispute = source.Cause, source.Dispute
+	l.DelayFrom = cmp.Or(l.DelayFrom, source.DelayFrom)
 }
 
 // For returns the content of this body for another identifier of the case. Target is the body of

@@ -179,6 +179,9 @@ func drawReport(t *rapid.T, network *testNetwork) (Item, Body) {
 	r.body.Note = rapid.SampledFrom([]string{"", "a"}).Draw(t, "note")
 	r.item.Origin = rapid.SampledFrom([]Origin{r.item.Origin, r.item.Origin, OriginNamed(OriginAuthority, "a"),
 		OriginNamed(OriginAuthority, "b"), OriginNamed(OriginOwn, "c")}).Draw(t, "origin")
+	if rapid.IntRange(0, 2).Draw(t, "endangers prepayments") == 0 {
+		r.item.Code, r.body.Tier = 9, Tier(rapid.IntRange(1, 2).Draw(t, "tier"))
+	}
 	r.body.Review = rapid.SampledFrom([]int64{0, network.now, network.now + day}).Draw(t, "review")
 	return r.sealed(network.t)
 }

@@ -147,6 +147,7 @@ func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
 	l.Case = &Case{Beside: p.outcome.Status == CreatedBeside}
 	l.setMembers(members)
+	s.startDelay(l, p.id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
@@ -199,6 +200,7 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 	}
 	shared := *base.current // has the fields that all listings of the case share
 	shared.revise(&base.item, base.id, renewed, s.now)
+	s.startDelay(&shared, base.id)
 	for i := range parts {
 		if previous := parts[i].current; previous != nil && previous.State == Suspended {
 			shared.State, shared.Cause = Suspended, previous.Cause // only the hub can resume a listing
@@ -302,6 +304,7 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 		l.Item, l.Rev = p.item, p.id
 		l.copyShared(shared)
 		l.setMembers(members)
+		s.startDelay(l, p.id)
 		p.outcome = Outcome{Status: status, Target: l.ID}
 		if err := s.saveListing(l, p.record, due); err != nil {
 			return err

@@ -19,7 +19,11 @@ func (*Listings) apply(s *step) error {
 			rest = rest[1:]
 			return out, nil
 		}
-		if n := s.countReportItems(int(id.Item)); n > 1 {
+		n := s.countReportItems(int(id.Item))
+		if err := s.findDelayStarts(id, n); err != nil {
+			return Outcome{}, err
+		}
+		if n > 1 {
 			outcomes, err := s.applyReport(id, n)
 			if refusal, ok := asRefusal(err); ok {
 				outcomes, err = slices.Repeat([]Outcome{{Status: Refused, Refusal: refusal}}, n), nil
@@ -38,6 +42,7 @@ func (*Listings) apply(s *step) error {
 	if err != nil {
 		return err
 	}
+	s.recordDelayStarts()
 	return s.saveCause()
 }
 
@@ -184,6 +189,7 @@ func (s *step) create(id ItemID, item *Item, body Body, key *ListingKey, beside 
 	if beside {
 		l.Case = &Case{Beside: true}
 	}
+	s.startDelay(l, id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
@@ -268,6 +274,7 @@ func (s *step) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, 
 	s.countScope(l.Item.Scope, -1)
 	s.countScope(item.Scope, 1)
 	l.revise(item, id, renewed, s.now)
+	s.startDelay(l, id)
 	if l.Case != nil {
 		l.Case.Says = ItemID{}
 	}

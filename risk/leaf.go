@@ -60,16 +60,23 @@ func (s Status) leaves() bool { return s == Erased || s == StatusUndone || s == 
 // status, then for refused u8 refusal, for created (beside) and kept nothing, and for all
 // others u64 leaf | u16 item of the listing or protection. An erased, undone or restored
 // outcome also has u8 n and the remains of the n listings of the case that have ended, 22
-// bytes each; see cleared.go.
+// bytes each; see cleared.go. If DelayFrom is set, 0x80 is added to the status, and i64
+// DelayFrom follows it.
 type Outcome struct {
 	Status  Status
 	Refusal Refusal
 	Target  ListingID
 	Left    string
+
+	DelayFrom int64 // from protocol 8 on; see [Listing.DelayFrom]
 }
 
 func (o Outcome) appendTo(dst []byte) []byte {
-	dst = append(dst, uint8(o.Status))
+	if o.DelayFrom == 0 {
+		dst = append(dst, uint8(o.Status))
+	} else {
+		dst = putI64(append(dst, uint8(o.Status)+delayFollows), o.DelayFrom)
+	}
 	switch {
 	case o.Status.leaves():
 		return append(append(o.Target.AppendTo(dst), uint8(len(o.Left)/remainsBytes)), o.Left...)
@@ -84,6 +91,9 @@ func (o Outcome) appendTo(dst []byte) []byte {
 
 func readOutcome(r *reader) Outcome {
 	o := Outcome{Status: Status(r.u8())}
+	if o.Status > delayFollows && (o.Status - delayFollows).canStartDelay() {
+		o.Status, o.DelayFrom = o.Status-delayFollows, readDelayTime(r)
+	}
 	switch {
 	case o.Status.leaves():
 		o.Target = r.listing()

@@ -53,7 +53,8 @@ func (s ListingState) Terminal() bool {
 //	key l u64 leaf u16 item | reporter 16 | clear part as in an item, without
 //	operation | u64 leaf u16 item of rev | u16 revisions | u8 state |
 //	i64 reported | i64 changed | i64 ended | taken, if any; see [Taken] | clean,
-//	if any; see [CleanCount] | case, cause, dispute and past, if any; see [Case]
+//	if any; see [CleanCount] | u8 0x81 and i64 start of the delay, if any |
+//	case, cause, dispute and past, if any; see [Case]
 type Listing struct {
 	ID       ListingID
 	Reporter ID
@@ -73,6 +74,10 @@ type Listing struct {
 	Dispute        Dispute        // from protocol 6 on; zero if there was never a complaint
 	VersionHistory VersionHistory // from protocol 8 on; see [EarlierVersion]
 	Clean          CleanCount
+
+	// DelayFrom is the time from which the listing can delay a settlement without a second origin. It is
+	// zero if the listing cannot. From protocol 8 on; see delaystart.go.
+	DelayFrom int64
 }
 
 // StateAt returns the state at a time. It compares the expiry, so no command is needed to end a
@@ -136,10 +141,10 @@ func (l *Listing) appendTo(dst []byte) []byte {
 	dst = append(putU16(dst, l.Revisions), uint8(l.State))
 	dst = putI64(putI64(putI64(dst, l.ReportedAt), l.ChangedAt), l.EndedAt)
 	hasCase := l.Case != nil || l.Cause != (ItemID{}) || l.Dispute != (Dispute{}) || l.VersionHistory != (VersionHistory{})
-	if !hasCase && l.Clean == (CleanCount{}) {
+	if !hasCase && l.Clean == (CleanCount{}) && l.DelayFrom == 0 {
 		return l.Taken.appendTo(dst)
 	}
-	if dst = l.Clean.appendTo(l.Taken.appendAll(dst)); !hasCase {
+	if dst = appendDelayStart(l.Clean.appendTo(l.Taken.appendAll(dst)), l.DelayFrom); !hasCase {
 		return dst
 	}
 	return l.Case.appendTo(dst, l.Cause, &l.Dispute, l.VersionHistory)
@@ -154,6 +159,7 @@ func (l *Listing) read(r *reader) {
 	l.ReportedAt, l.ChangedAt, l.EndedAt = r.i64(), r.i64(), r.i64()
 	l.Taken.read(r)
 	l.Clean.read(r)
+	l.DelayFrom = readDelayStart(r)
 	l.Case, l.Cause, l.Dispute, l.VersionHistory = readCase(r)
 }
 

@@ -65,12 +65,17 @@ type Reason struct {
 	Kind       Kind         // of the listing, so of the identifier that has matched
 	Role       Role         // of the subject
 	Case       *Case        // of the listing; nil if it has none
+
+	// OfPayer is set if the reason is not about the payee or its money; see [Measures.Advice]. It is
+	// only set from protocol 8 on, and for advice that is stricter than observe.
+	OfPayer bool
 }
 
 // SubjectWeight is the weight of the listings of one subject.
 type SubjectWeight struct {
 	Subject int // index of the subject
 	Weight
+	Prepayments Prepayments
 }
 
 // Values of Reason.Rule that are not the id of a rule.
@@ -93,6 +98,10 @@ type Verdict struct {
 	Weights   []SubjectWeight
 	Shadow    []string // ids of matching shadow rules; id@version if staged
 	Reporters int      // independent reporting identities among the listings in force
+
+	Settlement      Advice // for the payee's money: DelaySettlement, HoldFunds or zero
+	WarnsPayer      bool   // the payer is to get [PayerWarning]
+	SettlementUntil int64  // Unix milliseconds; zero if Settlement has no fixed end
 
 	RulesVersion uint32
 	RulesHash    Hash

@@ -55,6 +55,9 @@ type step struct {
 
 	suspended []uint16 // see [Result]
 
+	delayStarts []int64 // for each item; nil if no report endangers prepaid money
+	policy      *Policy // only set together with delayStarts
+
 	epochs Epochs          // only set for listings and protections
 	lives  Lives           // only set for listings
 	scopes map[Scope]int64 // changes in the number of listings for each scope

@@ -386,6 +386,7 @@ func (u *listingUndo) endNewListings(leavesCase bool) (allRemains string, err er
 		if leavesCase {
 			l.setMembers(members)
 		}
+		l.DelayFrom = l.delayStartAfterUndo(u.now)
 		l.State, l.ChangedAt, l.EndedAt, l.Cause = Undone, u.now, u.now, ItemID{}
 		if u.IsAbuse {
 			l.State = LiftedError
@@ -423,78 +424,4 @@ func (u *listingUndo) markAsAbuse(first *undoneListing) (Outcome, error) {
 		}
 	}
 	return Outcome{Status: StatusUndone, Target: first.ID}, nil
-}
-
-// restoreOlderListings puts the older listings back to their versions before the changes.
-func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error {
-	revisions := uint16(0)
-	var current *Listing // a listing of the case that has not ended
-	for _, member := range olderListings {
-		revisions = max(revisions, member.Revisions)
-		if !member.State.Terminal() {
-			current = member.Listing
-		}
-	}
-	if len(olderListings) > 0 && current == nil && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < EarlyLiftDays*dayMillis {
-		u.countReports(u.Reporter, 1, 0) // countLift has subtracted the withdrawn report
-	}
-	for _, member := range olderListings {
-		next := *member.previous
-		next.ReportedAt, next.ChangedAt, next.Taken, next.Dispute = member.ReportedAt, u.now, member.Taken, member.Dispute
-		next.Revisions = max(revisions, revisions+1) // the largest number stays, because +1 would be zero
-		next.setExpiry(member.previous.reporterExpiry())
-		u.suspendAgain(&next, current)
-		if err := u.restoreListing(member, &next); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// suspendAgain corrects a restored version if the hub has suspended or resumed the listing since. If the hub itself
-// sends the undo, the restored version is not suspended again.
-func (u *listingUndo) suspendAgain(next, current *Listing) {
-	switch {
-	case current == nil:
-	case current.State == Suspended && !u.isHub():
-		next.State, next.Cause = Suspended, current.Cause
-	case current.State != Suspended && next.State == Suspended: // the hub has resumed it since
-		next.State, next.Cause = Active, current.Cause
-	}
-}
-
-// restoreListing replaces a listing by its earlier version.
-func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error {
-	body, err := u.Body(next.Rev)
-	if err != nil {
-		return err
-	}
-	if body.Erased() { // only in a replay
-		if err := u.unlink(member.Listing); err != nil {
-			return err
-		}
-	}
-	for _, e := range member.earlier {
-		if err := u.dropEarlierVersion(e, next.Rev); err != nil {
-			return err
-		}
-	}
-	if member.Rev != next.Rev {
-		if err := u.DropBody(member.Rev); err != nil {
-			return err
-		}
-	}
-	u.countScope(member.Item.Scope, -1)
-	u.countScope(next.Item.Scope, 1)
-	if err := u.extendCauseRetention(next); err != nil {
-		return err
-	}
-	if err := u.Put(Change{Key: next.key(), Old: member.record, New: next.appendTo(nil), OldDue: member.purgeAt(), NewDue: next.purgeAt()}); err != nil || body.Erased() {
-		return err
-	}
-	content, err := DecodeListingBody(body.Data)
-	if err != nil {
-		return err
-	}
-	return u.restoreLink(next, content.Token)
 }

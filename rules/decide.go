@@ -9,11 +9,12 @@ import (
 // Decision is the result of the rules for one payment. The next Decide with it overwrites its
 // lists.
 type Decision struct {
-	Advice risk.Advice   // strictest advice of Fired and Failed; Allow if there is none
-	Fired  []*Rule       // rules that hold, in the order of the set
-	Given  []risk.Advice // what each of them advises here; see [Program.Decide]
-	Shadow []*Rule       // shadow rules that hold or failed
-	Failed []*Rule       // rules that failed; each advises OnError of the phase
+	Advice  risk.Advice   // strictest advice of Fired and Failed; Allow if there is none
+	Fired   []*Rule       // rules that hold, in the order of the set
+	Given   []risk.Advice // what each of them advises here; see [Program.Decide]
+	Grounds []Grounds     // why each of them holds
+	Shadow  []*Rule       // shadow rules that hold or failed
+	Failed  []*Rule       // rules that failed; each advises OnError of the phase
 
 	Unknown []Unknown // neither documented nor in a rule; see [Program.Missed]
 
@@ -64,7 +65,7 @@ func (d *Decision) spoken(x *index, f *Facts, plain bool, marked *bitset) {
 // documented or that a rule spells differently.
 func (p *Program) Decide(f *Facts, d *Decision) {
 	d.Advice = risk.Allow
-	d.Fired, d.Given = d.Fired[:0], d.Given[:0]
+	d.Fired, d.Given, d.Grounds = d.Fired[:0], d.Given[:0], d.Grounds[:0]
 	d.Shadow, d.Failed, d.Unknown = d.Shadow[:0], d.Failed[:0], d.Unknown[:0]
 	phase := phaseOf(f.Payment.Phase)
 	x := &p.index[phase]
@@ -82,7 +83,7 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 		for ; word != 0; word &= word - 1 {
 			r := x.rules[w*64+bits.TrailingZeros64(word)]
 			if fires, err := r.fires(p.table, f, spelt); fires || err != nil {
-				d.join(r.Rule, err, p.set.OnError[phase], r.most(f, listed))
+				d.join(r.Rule, err, p.set.OnError[phase], r.most(f, listed), r.grounds(listed))
 			}
 		}
 	}
@@ -132,7 +133,7 @@ func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
 }
 
 // join adds a rule that holds or failed to the decision.
-func (d *Decision) join(r *Rule, err error, onError, most risk.Advice) {
+func (d *Decision) join(r *Rule, err error, onError, most risk.Advice, grounds Grounds) {
 	advice := r.Advice
 	if most != 0 {
 		advice = min(advice, most)
@@ -145,7 +146,7 @@ func (d *Decision) join(r *Rule, err error, onError, most risk.Advice) {
 		d.Failed = append(d.Failed, r)
 		advice = onError
 	default:
-		d.Fired, d.Given = append(d.Fired, r), append(d.Given, advice)
+		d.Fired, d.Given, d.Grounds = append(d.Fired, r), append(d.Given, advice), append(d.Grounds, grounds)
 	}
 	d.Advice = max(d.Advice, advice)
 }

@@ -137,7 +137,7 @@ A condition that has several lines, or begins with a sign such as ` + "`!`" + ` 
 
 From mildest to strictest: ` + adviceOrder() + `.
 
-- Every rule of the phase is evaluated. The answer is the strictest advice among the rules that hold and the listings. An institution's own exception (` + "`risknet override`" + `) comes before both, unless an authority has listed the subject.
+- Every rule of the phase is evaluated. The answer is the strictest advice among the rules that hold and the listings, except that [the payer comes first](sharing.md#the-payer-comes-first). An institution's own exception (` + "`risknet override`" + `) comes before both, unless an authority has listed the subject.
 - If a rule reads listings, its advice is never stricter than the network's policy allows for these listings ([sharing.md](sharing.md)).
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 

@@ -59,6 +59,8 @@ type Cut struct {
 	Head    risk.Head
 	Time    int64 // the network's time
 
+	Protocol uint32 // the protocol in force; zero unless the network's record has changed
+
 	Linked   []Touched // tokens with a new or changed listing
 	Unlinked []Touched // tokens that have lost a listing, perhaps not the last
 
@@ -238,12 +240,13 @@ func (c *stateTxn) commit() error {
 	if err != nil {
 		return err
 	}
+	protocol := uint32(0)
 	if c.changed[risk.TableNetwork] {
 		net, err := risk.LoadNetwork(&reader{meta: m})
 		if err != nil {
 			return err
 		}
-		m.format = formatOf(net.Protocol)
+		m.format, protocol = formatOf(net.Protocol), net.Protocol
 	}
 	encoded, err := m.encode()
 	if err != nil {
@@ -265,7 +268,7 @@ func (c *stateTxn) commit() error {
 	m.gen.keep(m.version(), c.writes)
 	linked, unlinked := c.touched()
 	s.opts.OnCut(Cut{
-		Version: m.version(), Head: m.head, Time: clock.Time, Linked: linked, Unlinked: unlinked,
+		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked,
 		ScopesChanged: c.changed[risk.TableScopes], EpochsChanged: c.changed[risk.TableEpochs],
 		RulesChanged: c.changed[risk.TableRulesHead] || c.changed[risk.TableRulesForce] || c.changed[risk.TableStagedRules], NodesChanged: c.changed[risk.TableNodes],
 		RevocationsChanged: c.changed[risk.TableRevocations], InstitutionsChanged: c.changed[risk.TableInstitutions],

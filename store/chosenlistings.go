@@ -156,7 +156,22 @@ func mostSerious(list []risk.Standing, now int64) []int {
 		return cmp.Or(endedA-endedB, cmp.Compare(levelA, levelB),
 			cmp.Compare(list[b].Listing.Item.Expiry, list[a].Listing.Item.Expiry))
 	})
+	if first := firstDelay(list); first >= 0 && !slices.Contains(indexes[:risk.MaxVoices], first) {
+		indexes[risk.MaxVoices-1] = first
+	}
 	indexes = indexes[:risk.MaxVoices]
 	slices.Sort(indexes)
 	return indexes
+}
+
+// firstDelay returns the index of the listing whose delay of a settlement has started first, or -1. Checks
+// always get this listing. Otherwise its reporter could hide it behind others, and start a new delay.
+func firstDelay(list []risk.Standing) int {
+	first := -1
+	for i := range list {
+		if from := list[i].Listing.DelayFrom; from != 0 && (first < 0 || from < list[first].Listing.DelayFrom) {
+			first = i
+		}
+	}
+	return first
 }

@@ -66,7 +66,7 @@ func formatAnswer(a *apiv1.CheckResponse) string {
 		lines = append(lines, fmt.Sprintf("  %s%s %s about %d", r.Rule, r.Listing, r.Advice, r.Subject))
 	}
 	slices.Sort(lines)
-	return fmt.Sprintf("%s, listed %t\n%s", a.Advice, a.Listed, strings.Join(lines, "\n"))
+	return fmt.Sprintf("%s, listed %t, %+v\n%s", a.Advice, a.Listed, apiv1.SettlementOf(a), strings.Join(lines, "\n"))
 }
 
 // phone returns one of ten phone numbers.
@@ -89,6 +89,7 @@ var exceptionCases = []struct {
 	{"allow", []string{"ip", "203.0.113.99"}},
 	{"hold_funds", []string{"email", "a@www.shop.example"}},
 	{"limit", []string{"payee.phone", phone(1), "payer.phone", phone(3)}},
+	{"step_up", []string{"payee.email", "a@www.shop.example", "payer.phone", phone(7)}}, // and the money is held
 }
 
 // While an institution's node is down, another institution's node must give the same answers,
@@ -104,6 +105,7 @@ func TestExceptionsApplyAtNodeOfOtherInstitution(t *testing.T) {
 	n.addException(risk.KindPhone, phone(1), risk.Allow)
 	n.addException(risk.KindPhone, phone(3), risk.Limit)
 	n.addException(risk.KindPhone, phone(6), risk.Deny)
+	n.addException(risk.KindPhone, phone(7), risk.StepUp)
 	n.addException(risk.KindIP, "203.0.113.0/28", risk.Deny)
 	n.addException(risk.KindDomain, "shop.example", risk.HoldFunds)
 	// The hub's exceptions must not apply to member-1.

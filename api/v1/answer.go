@@ -30,6 +30,7 @@ type Answer struct {
 	ResponseCode string `json:"response_code,omitempty"`
 	// BrakedRules are the rules that run as in the rule set before; see risknet rules brake.
 	BrakedRules []string `json:"braked_rules,omitempty"`
+	AnswerSettlement
 }
 
 // AnswerReason is a rule or a listing that advises something.
@@ -103,7 +104,8 @@ type AnswerTrace struct {
 func AnswerOf(r *CheckResponse) Answer {
 	a := Answer{Advice: r.Advice, Listed: r.Listed, Reasons: ReasonsOf(r.Reasons), RulesVersion: r.RulesVersion, Size: r.Size,
 		Root: hex.EncodeToString(r.Root), AgeMS: r.AgeMs, Reporters: r.Reporters, Stale: r.Stale, Enforced: r.Enforced(), Shadow: r.Shadow,
-		OtherInstitution: r.OtherInstitution.GetName(), DecisionID: r.DecisionId, ResponseCode: r.ResponseCode, BrakedRules: r.BrakedRules}
+		OtherInstitution: r.OtherInstitution.GetName(), DecisionID: r.DecisionId, ResponseCode: r.ResponseCode, BrakedRules: r.BrakedRules,
+		AnswerSettlement: SettlementOf(r)}
 	for _, w := range r.Weights {
 		a.Weights = append(a.Weights, AnswerWeight{Subject: w.Subject, Confidence: w.Confidence, Origins: w.Origins, Authority: w.Authority,
 			AtMost: w.AtMost, ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.Text, TextZH: w.TextZh, NameOnly: w.NameOnly})

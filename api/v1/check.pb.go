@@ -653,9 +653,20 @@ type CheckResponse struct {
 	ResponseCode string `protobuf:"bytes,20,opt,name=response_code,json=responseCode,proto3" json:"response_code,omitempty"`
 	// Ids of rules that run as in the rule set before at this node, because they stopped too many good payments. A rule
 	// that the set before lacks does not run. See the service Brakes.
-	BrakedRules   []string `protobuf:"bytes,21,rep,name=braked_rules,json=brakedRules,proto3" json:"braked_rules,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BrakedRules []string `protobuf:"bytes,21,rep,name=braked_rules,json=brakedRules,proto3" json:"braked_rules,omitempty"`
+	// What to do with the payee's money: delay_settlement or hold_funds. Left out if it is settled as
+	// usual. Read it whatever the advice is: from protocol 8 on, the advice is step_up or limit if the
+	// payer needs that for a reason of his own, and only this field has the measure for the money.
+	Settlement string `protobuf:"bytes,22,opt,name=settlement,proto3" json:"settlement,omitempty"`
+	// When the delay ends, if it rests on reports that no second origin has confirmed. Left out if
+	// settlement has no fixed end: ask again before you pay out.
+	SettlementUntilMs int64 `protobuf:"varint,23,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
+	// A sentence that a wallet can show to the payer, if the merchant may not deliver what is paid in
+	// advance. It names neither the reporter nor the report.
+	PayerWarning   string `protobuf:"bytes,24,opt,name=payer_warning,json=payerWarning,proto3" json:"payer_warning,omitempty"`
+	PayerWarningZh string `protobuf:"bytes,25,opt,name=payer_warning_zh,json=payerWarningZh,proto3" json:"payer_warning_zh,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CheckResponse) Reset() {
@@ -835,6 +846,34 @@ func (x *CheckResponse) GetBrakedRules() []string {
 	return nil
 }
 
+func (x *CheckResponse) GetSettlement() string {
+	if x != nil {
+		return x.Settlement
+	}
+	return ""
+}
+
+func (x *CheckResponse) GetSettlementUntilMs() int64 {
+	if x != nil {
+		return x.SettlementUntilMs
+	}
+	return 0
+}
+
+func (x *CheckResponse) GetPayerWarning() string {
+	if x != nil {
+		return x.PayerWarning
+	}
+	return ""
+}
+
+func (x *CheckResponse) GetPayerWarningZh() string {
+	if x != nil {
+		return x.PayerWarningZh
+	}
+	return ""
+}
+
 // OtherInstitution says whose node has answered, and what the asking institution needs to
 // apply its own exceptions. Nodes of the first release leave it out, and apply the exceptions of
 // their own institution.
@@ -999,9 +1038,14 @@ type Weight struct {
 	Text   string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
 	TextZh string `protobuf:"bytes,9,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
 	// The subject is known by a name alone, which others may have too.
-	NameOnly      bool `protobuf:"varint,10,opt,name=name_only,json=nameOnly,proto3" json:"name_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NameOnly bool `protobuf:"varint,10,opt,name=name_only,json=nameOnly,proto3" json:"name_only,omitempty"`
+	// The subject is the payee, and is credibly reported with code 09, 13 or 14.
+	WarnsPayer bool `protobuf:"varint,11,opt,name=warns_payer,json=warnsPayer,proto3" json:"warns_payer,omitempty"`
+	// These reports delay the settlement, until settlement_until_ms if that is set.
+	DelaysSettlement  bool  `protobuf:"varint,12,opt,name=delays_settlement,json=delaysSettlement,proto3" json:"delays_settlement,omitempty"`
+	SettlementUntilMs int64 `protobuf:"varint,13,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Weight) Reset() {
@@ -1104,6 +1148,27 @@ func (x *Weight) GetNameOnly() bool {
 	return false
 }
 
+func (x *Weight) GetWarnsPayer() bool {
+	if x != nil {
+		return x.WarnsPayer
+	}
+	return false
+}
+
+func (x *Weight) GetDelaysSettlement() bool {
+	if x != nil {
+		return x.DelaysSettlement
+	}
+	return false
+}
+
+func (x *Weight) GetSettlementUntilMs() int64 {
+	if x != nil {
+		return x.SettlementUntilMs
+	}
+	return 0
+}
+
 // Reason is one cause of a verdict.
 type Reason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1133,6 +1198,9 @@ type Reason struct {
 	State string `protobuf:"bytes,15,opt,name=state,proto3" json:"state,omitempty"`
 	// How many institutions did what on the listing.
 	Taken []*Taken `protobuf:"bytes,16,rep,name=taken,proto3" json:"taken,omitempty"`
+	// Only in answers to another institution, which needs it to apply its own exceptions: the reason is
+	// not about the payee or its money. From protocol 8 on.
+	OfPayer bool `protobuf:"varint,17,opt,name=of_payer,json=ofPayer,proto3" json:"of_payer,omitempty"`
 	// Set if the reporter named several identifiers in one report: the id of that case. All
 	// listings of it that speak are one reason here, with the strictest advice of them.
 	CaseId string `protobuf:"bytes,60,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -1282,6 +1350,13 @@ func (x *Reason) GetTaken() []*Taken {
 		return x.Taken
 	}
 	return nil
+}
+
+func (x *Reason) GetOfPayer() bool {
+	if x != nil {
+		return x.OfPayer
+	}
+	return false
 }
 
 func (x *Reason) GetCaseId() string {
@@ -1873,7 +1948,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x0escopes_version\x18\x05 \x01(\x04R\rscopesVersion\x12\x18\n" +
 	"\aexplain\x18\x06 \x01(\bR\aexplain\x12\x1f\n" +
 	"\vno_subjects\x18\a \x01(\bR\n" +
-	"noSubjects\"\xc6\x05\n" +
+	"noSubjects\"\xe5\x06\n" +
 	"\rCheckResponse\x12\x16\n" +
 	"\x06advice\x18\x01 \x01(\tR\x06advice\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12,\n" +
@@ -1901,7 +1976,13 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vdecision_id\x18\x13 \x01(\tR\n" +
 	"decisionId\x12#\n" +
 	"\rresponse_code\x18\x14 \x01(\tR\fresponseCode\x12!\n" +
-	"\fbraked_rules\x18\x15 \x03(\tR\vbrakedRules\"\xaa\x01\n" +
+	"\fbraked_rules\x18\x15 \x03(\tR\vbrakedRules\x12\x1e\n" +
+	"\n" +
+	"settlement\x18\x16 \x01(\tR\n" +
+	"settlement\x12.\n" +
+	"\x13settlement_until_ms\x18\x17 \x01(\x03R\x11settlementUntilMs\x12#\n" +
+	"\rpayer_warning\x18\x18 \x01(\tR\fpayerWarning\x12(\n" +
+	"\x10payer_warning_zh\x18\x19 \x01(\tR\x0epayerWarningZh\"\xaa\x01\n" +
 	"\x10OtherInstitution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bon_error\x18\x02 \x01(\tR\aonError\x12.\n" +
@@ -1911,7 +1992,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x1a\n" +
 	"\breporter\x18\x02 \x01(\tR\breporter\x12$\n" +
 	"\x0ereported_at_ms\x18\x03 \x01(\x03R\freportedAtMs\x12(\n" +
-	"\x10reported_at_leaf\x18\x04 \x01(\x04R\x0ereportedAtLeaf\"\x94\x02\n" +
+	"\x10reported_at_leaf\x18\x04 \x01(\x04R\x0ereportedAtLeaf\"\x92\x03\n" +
 	"\x06Weight\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\x05R\asubject\x12\x1e\n" +
 	"\n" +
@@ -1926,7 +2007,11 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04text\x18\b \x01(\tR\x04text\x12\x17\n" +
 	"\atext_zh\x18\t \x01(\tR\x06textZh\x12\x1b\n" +
 	"\tname_only\x18\n" +
-	" \x01(\bR\bnameOnly\"\xfa\x03\n" +
+	" \x01(\bR\bnameOnly\x12\x1f\n" +
+	"\vwarns_payer\x18\v \x01(\bR\n" +
+	"warnsPayer\x12+\n" +
+	"\x11delays_settlement\x18\f \x01(\bR\x10delaysSettlement\x12.\n" +
+	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\x95\x04\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x18\n" +
 	"\alisting\x18\x02 \x01(\tR\alisting\x12\x12\n" +
@@ -1944,7 +2029,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x0ereported_at_ms\x18\r \x01(\x03R\freportedAtMs\x12\"\n" +
 	"\rexpires_at_ms\x18\x0e \x01(\x03R\vexpiresAtMs\x12\x14\n" +
 	"\x05state\x18\x0f \x01(\tR\x05state\x12'\n" +
-	"\x05taken\x18\x10 \x03(\v2\x11.risknet.v1.TakenR\x05taken\x12\x17\n" +
+	"\x05taken\x18\x10 \x03(\v2\x11.risknet.v1.TakenR\x05taken\x12\x19\n" +
+	"\bof_payer\x18\x11 \x01(\bR\aofPayer\x12\x17\n" +
 	"\acase_id\x18< \x01(\tR\x06caseId\x12-\n" +
 	"\amatched\x18= \x03(\v2\x13.risknet.v1.MatchedR\amatched\"e\n" +
 	"\aMatched\x12\x12\n" +

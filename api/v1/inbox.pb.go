@@ -251,8 +251,12 @@ type InboxEntry struct {
 	// Of purposes_changed: the purposes that are permitted now, and those that were taken away.
 	Purposes      []string `protobuf:"bytes,47,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	EndedPurposes []string `protobuf:"bytes,48,rep,name=ended_purposes,json=endedPurposes,proto3" json:"ended_purposes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Of subject_listed, if the merchant is reported with code 09, 13 or 14: what to do with its money, and until when.
+	// See the same fields of CheckResponse.
+	Settlement        string `protobuf:"bytes,55,opt,name=settlement,proto3" json:"settlement,omitempty"`
+	SettlementUntilMs int64  `protobuf:"varint,56,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *InboxEntry) Reset() {
@@ -621,6 +625,20 @@ func (x *InboxEntry) GetEndedPurposes() []string {
 	return nil
 }
 
+func (x *InboxEntry) GetSettlement() string {
+	if x != nil {
+		return x.Settlement
+	}
+	return ""
+}
+
+func (x *InboxEntry) GetSettlementUntilMs() int64 {
+	if x != nil {
+		return x.SettlementUntilMs
+	}
+	return 0
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -917,7 +935,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x90\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe0\n" +
 	"\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
@@ -971,7 +989,11 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\brefusals\x18- \x01(\v2\x14.risknet.v1.RefusalsR\brefusals\x12\x1a\n" +
 	"\blistings\x18. \x03(\tR\blistings\x12\x1a\n" +
 	"\bpurposes\x18/ \x03(\tR\bpurposes\x12%\n" +
-	"\x0eended_purposes\x180 \x03(\tR\rendedPurposes\"\x93\x01\n" +
+	"\x0eended_purposes\x180 \x03(\tR\rendedPurposes\x12\x1e\n" +
+	"\n" +
+	"settlement\x187 \x01(\tR\n" +
+	"settlement\x12.\n" +
+	"\x13settlement_until_ms\x188 \x01(\x03R\x11settlementUntilMs\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +

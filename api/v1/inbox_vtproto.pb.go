@@ -155,6 +155,22 @@ func (m *InboxEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.SettlementUntilMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SettlementUntilMs))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xc0
+	}
+	if len(m.Settlement) > 0 {
+		i -= len(m.Settlement)
+		copy(dAtA[i:], m.Settlement)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Settlement)))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xba
+	}
 	if len(m.EndedPurposes) > 0 {
 		for iNdEx := len(m.EndedPurposes) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.EndedPurposes[iNdEx])
@@ -1027,6 +1043,13 @@ func (m *InboxEntry) SizeVT() (n int) {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	l = len(m.Settlement)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.SettlementUntilMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SettlementUntilMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2697,6 +2720,57 @@ func (m *InboxEntry) UnmarshalVT(dAtA []byte) error {
 			}
 			m.EndedPurposes = append(m.EndedPurposes, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 55:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Settlement", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Settlement = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 56:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SettlementUntilMs", wireType)
+			}
+			m.SettlementUntilMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.SettlementUntilMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
@@ -18,6 +19,7 @@ func printCheck(w io.Writer, out apiv1.Answer) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(out.Advice), reportedBy(out),
 		inLocale("rules", "规则集"), out.RulesVersion, inLocale("size", "账本大小"), out.Size, inLocale("root", "根哈希"), out.Root,
 		inLocale("age", "数据时效"), ageText(out.AgeMS))
+	printSettlement(w, out.AnswerSettlement)
 	if out.Enforced != nil {
 		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
 	}
@@ -38,6 +40,21 @@ func printCheck(w io.Writer, out apiv1.Answer) {
 	printExits(w, out.Reasons)
 	for _, t := range out.Trace {
 		fmt.Fprintf(w, inLocale("rule %s: %t (cost %d) %s\n", "规则 %s：%t（开销 %d）%s\n"), t.Rule, t.Value, t.Cost, t.Error)
+	}
+}
+
+// printSettlement prints the advice for the payee's money, and the warning for the payer.
+func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
+	if s.Settlement != "" {
+		until := s.SettlementUntil
+		if end, err := time.Parse(time.RFC3339, until); err == nil {
+			until = localTime(end.UnixMilli())
+		}
+		text := explain.Settlement(s.Settlement, until)
+		fmt.Fprintf(w, inLocale("settlement: %s (%s)\n", "资金结算：%s，%s\n"), adviceText(s.Settlement), inLocale(text.String(), text.Chinese()))
+	}
+	if s.PayerWarning != "" {
+		fmt.Fprintf(w, inLocale("warning for the payer: %s\n", "付款人提示：%s\n"), inLocale(s.PayerWarning, s.PayerWarningZH))
 	}
 }
 

@@ -212,6 +212,7 @@ type remainingJSON struct {
 	Advice  string               `json:"advice"`
 	Listed  bool                 `json:"listed"`
 	Reasons []apiv1.AnswerReason `json:"reasons"`
+	apiv1.AnswerSettlement
 }
 
 func (w *pastWriter) check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
@@ -227,7 +228,7 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 	}
 	w.count++
 	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that asked has the full answer: risknet decision show", Lost: []lostJSON{}, Others: cause.Unidentified,
-		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons)}}
+		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
 	for _, l := range cause.Listings {
 		one := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
 		if !l.At.IsZero() {

@@ -26,6 +26,7 @@ type answerJSON struct {
 	ResponseCode     string `json:"response_code,omitempty"`
 	// BrakedRules are the rules that ran as in the previous rule set.
 	BrakedRules []string `json:"braked_rules,omitempty"`
+	apiv1.AnswerSettlement
 }
 
 type faultJSON struct {
@@ -120,7 +121,7 @@ func (w *answerWriter) writeAnswer(a client.Answer) error {
 	}
 	w.status = stricterStatus(w.status, statusOf(a.Response.Advice, a.Response.Enforced()))
 	return w.rows.write(answerJSON{a.Line, a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), a.Response.Enforced(), a.Response.OtherInstitution.GetName(),
-		a.Response.DecisionId, a.Response.ResponseCode, a.Response.BrakedRules})
+		a.Response.DecisionId, a.Response.ResponseCode, a.Response.BrakedRules, apiv1.SettlementOf(a.Response)})
 }
 
 func (w *answerWriter) faultsError(answered int) error {

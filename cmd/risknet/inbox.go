@@ -21,45 +21,47 @@ func newInboxCommand() *cobra.Command {
 }
 
 type inboxJSON struct {
-	ID            string   `json:"id"`
-	Cursor        uint64   `json:"cursor"`
-	What          string   `json:"what"`
-	State         string   `json:"state"`
-	By            string   `json:"by,omitempty"`
-	At            string   `json:"at"`
-	Kind          string   `json:"kind,omitempty"`
-	Value         string   `json:"value,omitempty"` // the identifier, if --names has it
-	Listing       string   `json:"listing,omitempty"`
-	Code          uint32   `json:"code,omitempty"`
-	Advice        string   `json:"advice,omitempty"`
-	Complaint     string   `json:"complaint,omitempty"`
-	Due           string   `json:"due,omitempty"`
-	HoursLeft     uint32   `json:"hours_left,omitempty"`
-	RulesVersion  uint32   `json:"rules_version,omitempty"`
-	Payments      uint32   `json:"payments,omitempty"`
-	TransactionID string   `json:"transaction_id,omitempty"`
-	Result        string   `json:"result,omitempty"`
-	Outcome       string   `json:"outcome,omitempty"` // how a complaint or a request for a product ended
-	Product       string   `json:"product,omitempty"`
-	Acquirer      string   `json:"acquirer,omitempty"`
-	Partner       string   `json:"partner,omitempty"`
-	Hold          string   `json:"hold,omitempty"`
-	Warning       string   `json:"warning,omitempty"`
-	Order         string   `json:"order,omitempty"`
-	Amount        int64    `json:"amount,omitempty"` // minor units
-	Currency      string   `json:"currency,omitempty"`
-	Count         uint32   `json:"count,omitempty"`
-	Longer        string   `json:"longer,omitempty"`
-	Reason        string   `json:"reason,omitempty"` // why a hold was refused or released, or why the entry exists
-	Reporter      string   `json:"reporter,omitempty"`
-	Since         string   `json:"since,omitempty"`
-	Share         uint32   `json:"share,omitempty"` // hundredths of a percent
-	UsualShare    uint32   `json:"usual_share,omitempty"`
-	Tenths        uint32   `json:"tenths,omitempty"`
-	Undo          string   `json:"undo,omitempty"` // command that undoes the report of the listings
-	UndoneBy      string   `json:"undone_by,omitempty"`
-	Action        string   `json:"action,omitempty"` // how the institution itself acted on the listing
-	Rules         []string `json:"rules,omitempty"`  // rules that run as in the previous rule set, or refuse good customers
+	ID              string   `json:"id"`
+	Cursor          uint64   `json:"cursor"`
+	What            string   `json:"what"`
+	State           string   `json:"state"`
+	By              string   `json:"by,omitempty"`
+	At              string   `json:"at"`
+	Kind            string   `json:"kind,omitempty"`
+	Value           string   `json:"value,omitempty"` // the identifier, if --names has it
+	Listing         string   `json:"listing,omitempty"`
+	Code            uint32   `json:"code,omitempty"`
+	Advice          string   `json:"advice,omitempty"`
+	Complaint       string   `json:"complaint,omitempty"`
+	Due             string   `json:"due,omitempty"`
+	Settlement      string   `json:"settlement,omitempty"`
+	SettlementUntil string   `json:"settlement_until,omitempty"`
+	HoursLeft       uint32   `json:"hours_left,omitempty"`
+	RulesVersion    uint32   `json:"rules_version,omitempty"`
+	Payments        uint32   `json:"payments,omitempty"`
+	TransactionID   string   `json:"transaction_id,omitempty"`
+	Result          string   `json:"result,omitempty"`
+	Outcome         string   `json:"outcome,omitempty"` // how a complaint or a request for a product ended
+	Product         string   `json:"product,omitempty"`
+	Acquirer        string   `json:"acquirer,omitempty"`
+	Partner         string   `json:"partner,omitempty"`
+	Hold            string   `json:"hold,omitempty"`
+	Warning         string   `json:"warning,omitempty"`
+	Order           string   `json:"order,omitempty"`
+	Amount          int64    `json:"amount,omitempty"` // minor units
+	Currency        string   `json:"currency,omitempty"`
+	Count           uint32   `json:"count,omitempty"`
+	Longer          string   `json:"longer,omitempty"`
+	Reason          string   `json:"reason,omitempty"` // why a hold was refused or released, or why the entry exists
+	Reporter        string   `json:"reporter,omitempty"`
+	Since           string   `json:"since,omitempty"`
+	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
+	UsualShare      uint32   `json:"usual_share,omitempty"`
+	Tenths          uint32   `json:"tenths,omitempty"`
+	Undo            string   `json:"undo,omitempty"` // command that undoes the report of the listings
+	UndoneBy        string   `json:"undone_by,omitempty"`
+	Action          string   `json:"action,omitempty"` // how the institution itself acted on the listing
+	Rules           []string `json:"rules,omitempty"`  // rules that run as in the previous rule set, or refuse good customers
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
@@ -77,6 +79,7 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 		Partner: e.Partner, Hold: e.Hold, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
+		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
 		Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
 }
 

@@ -17,6 +17,8 @@ ask() { # NODE QUESTION
 
 verdict() { # ANSWER; fails if another node may have a better one
   jq --raw-output --exit-status 'if .advice then "\(.advice), response code \(.responseCode), decision \(.decisionId)"
+      + if .settlement then "; the payee\u0027s money: \(.settlement)" else "" end
+      + if .payerWarning then "; tell the payer: \(.payerWarning)" else "" end
       + if .stale then "; the node has lost touch with the others" else "" end
       + if .unenforced then "; your institution is not live: decide without it" else "" end
     elif .code == "invalid_argument" or .code == "permission_denied" then "step_up, because the node refuses the question: \(.message)"

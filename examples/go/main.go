@@ -58,6 +58,12 @@ func check(node *ask.Client, transaction string, fen int64, merchant string) str
 		return fmt.Sprintf("step_up, because %v", err)
 	}
 	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)
+	if answer.Settlement != "" { // whatever the advice is
+		text += "; the payee's money: " + string(answer.Settlement)
+	}
+	if answer.PayerWarning != "" {
+		text += "; tell the payer: " + answer.PayerWarning
+	}
 	if answer.Stale {
 		text += "; the node has lost touch with the others"
 	}

@@ -78,26 +78,36 @@ func (h *host) decide(p *payment) verdict {
 		return h.systems.authorize(p)
 	}
 	switch answer.Advice {
-	case ask.Allow, ask.Observe:
-		return h.systems.authorize(p)
+	case ask.Allow, ask.Observe, ask.DelaySettlement, ask.HoldFunds:
+		return h.authorize(p, answer)
 	case ask.Limit:
 		if p.Currency != "156" || p.Amount > maxLimitedAmount {
 			return verdict{Code: overLimit}
 		}
-		return h.systems.authorize(p)
-	case ask.DelaySettlement, ask.HoldFunds:
-		// Notify the settlement system before authorizing. In the opposite order, a crash between
-		// the two steps could let the merchant be paid.
-		if err := h.systems.withhold(p, answer.Advice); err != nil {
-			log.Printf("%q: the settlement system was not told: %v", p.Reference, err)
-			return verdict{Code: verifyPayer}
-		}
-		return h.systems.authorize(p)
+		return h.authorize(p, answer)
 	case ask.Deny:
 		return verdict{Code: suspectedFraud}
 	default: // step_up, or advice added in a later version
 		return verdict{Code: verifyPayer}
 	}
+}
+
+// authorize lets the institution's own systems decide about a payment that risknet lets pass.
+func (h *host) authorize(p *payment, answer ask.Answer) verdict {
+	settlement := answer.Settlement // any advice can come with one
+	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
+		settlement = answer.Advice // a node of an older version has answered
+	}
+	if settlement == "" {
+		return h.systems.authorize(p)
+	}
+	// Notify the settlement system before authorizing. In the opposite order, a crash between the
+	// two steps could let the merchant be paid.
+	if err := h.systems.withhold(p, settlement, answer.SettlementUntilMillis); err != nil {
+		log.Printf("%q: the settlement system was not told: %v", p.Reference, err)
+		return verdict{Code: verifyPayer}
+	}
+	return h.systems.authorize(p)
 }
 
 // backend is a stand-in for your institution's existing systems. Replace its methods with real
@@ -116,8 +126,12 @@ func (b *backend) authorize(p *payment) verdict {
 }
 
 // withhold instructs the settlement system to delay the merchant's payout (delay_settlement), or to
-// hold it until the case is decided (hold_funds).
-func (b *backend) withhold(p *payment, advice ask.Advice) error {
-	_, err := fmt.Fprintf(b.settlement, "%q,%s\n", p.Reference, advice)
+// hold it until the case is decided (hold_funds). untilMillis is zero if the delay has no fixed end.
+func (b *backend) withhold(p *payment, advice ask.Advice, untilMillis int64) error {
+	until := ""
+	if untilMillis != 0 {
+		until = time.UnixMilli(untilMillis).UTC().Format(time.RFC3339)
+	}
+	_, err := fmt.Fprintf(b.settlement, "%q,%s,%s\n", p.Reference, advice, until)
 	return err
 }

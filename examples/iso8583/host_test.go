@@ -199,7 +199,7 @@ func (h *testHost) settlementAdvice(t *testing.T, reference string) string {
 		t.Fatal(err)
 	}
 	_, after, _ := strings.Cut(string(text), fmt.Sprintf("%q,", reference))
-	advice, _, _ := strings.Cut(after, "\n")
+	advice, _, _ := strings.Cut(after, ",")
 	return advice
 }
 

@@ -39,7 +39,7 @@ public class Check {
     static final Duration DEADLINE = Duration.ofSeconds(1);
 
     /** What an authorization needs of the answer; api/risknet/v1/check.proto has all of it. */
-    record Answer(String advice, String responseCode, String decisionId, boolean stale, boolean unenforced) {}
+    record Answer(String advice, String settlement, String payerWarning, String responseCode, String decisionId, boolean stale, boolean unenforced) {}
 
     record Failure(String code, String message) {}
 
@@ -149,6 +149,8 @@ public class Check {
             return "step_up, because no node has answered"; // no answer is never an allow
         }
         return answer.advice + ", response code " + answer.responseCode + ", decision " + answer.decisionId
+                + (answer.settlement != null ? "; the payee's money: " + answer.settlement : "") // whatever the advice is
+                + (answer.payerWarning != null ? "; tell the payer: " + answer.payerWarning : "")
                 + (answer.stale ? "; the node has lost touch with the others" : "")
                 + (answer.unenforced ? "; your institution is not live: decide without it" : "");
     }

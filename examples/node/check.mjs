@@ -35,6 +35,8 @@ function describe(answer) {
   if (!answer) return 'step_up, because no node has answered' // no answer is never an allow
   if (answer.refused) return `step_up, because the node refuses the question: ${answer.refused}`
   let text = `${answer.advice}, response code ${answer.response_code}, decision ${answer.decision_id}`
+  if (answer.settlement) text += `; the payee's money: ${answer.settlement}` // whatever the advice is
+  if (answer.payer_warning) text += `; tell the payer: ${answer.payer_warning}`
   if (answer.stale) text += '; the node has lost touch with the others'
   if (answer.unenforced) text += '; your institution is not live: decide without it'
   return text

@@ -79,6 +79,10 @@ def describe(answer):
     if answer is None:  # no answer is never an allow
         return "step_up, because no node has answered"
     text = f"{answer['advice']}, response code {answer.get('responseCode')}, decision {answer.get('decisionId')}"
+    if answer.get("settlement"):  # whatever the advice is
+        text += f"; the payee's money: {answer['settlement']}"
+    if answer.get("payerWarning"):
+        text += f"; tell the payer: {answer['payerWarning']}"
     if answer.get("stale"):
         text += "; the node has lost touch with the others"
     if answer.get("unenforced"):

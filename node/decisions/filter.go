@@ -139,7 +139,8 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 		return true
 	}
 	advice, err := risk.ParseAdvice(answer.GetAdvice())
-	return err == nil && advice >= f.advice
+	settlement, _ := risk.ParseAdvice(answer.GetSettlement()) // zero if the answer has none
+	return err == nil && max(advice, settlement) >= f.advice
 }
 
 // matchesReason reports whether any reason names the filter's rule, and any reason names the filter's

@@ -28,9 +28,10 @@ func isSharedByImport(e *apiv1.InboxEntry) bool {
 
 // importedSubjects are watched subjects that the same import has listed, and no other import.
 type importedSubjects struct {
-	keys   []store.Key
-	newest *risk.Standing // their newest listing
-	advice risk.Advice    // the strictest advice about any of them
+	keys       []store.Key
+	newest     *risk.Standing // their newest listing
+	advice     risk.Advice    // the strictest advice about any of them
+	settlement settlement     // the same for their money
 }
 
 // mergeSubjects updates the shared entries of imports that have listed many watched subjects. It returns the subjects
@@ -57,6 +58,7 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 			standings[n] = &list[n]
 		}
 		byImport[imported].keys, byImport[imported].advice = append(byImport[imported].keys, key), max(byImport[imported].advice, view.Advises(key.Kind, key.Token, standings, now))
+		byImport[imported].settlement = byImport[imported].settlement.or(settlementOf(view, key, list, now))
 	}
 	merged, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
 	for imported, subjects := range byImport {
@@ -184,9 +186,11 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imported *knownImport, 
 		}
 		clearUndone(e)
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
+		money := settlement{}
 		if subjects.advice != 0 {
-			e.Advice = max(advised, subjects.advice).String()
+			e.Advice, money = max(advised, subjects.advice).String(), settlementIn(e).or(subjects.settlement)
 		}
+		mustAct = money.writeTo(e) || mustAct
 		if e.Reporter = reporter.String(); reporter == k.reporterID() {
 			e.Reporter = ""
 		}
@@ -223,6 +227,7 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 			}
 		}
 		events = append(events, ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
+			settlement{}.writeTo(e)
 			if e.What, e.Advice = "subject_cleared", ""; undone == nil {
 				return true
 			}

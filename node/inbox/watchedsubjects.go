@@ -354,7 +354,8 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Advice, e.NewestListing = advice.String(), laterListing(newestKnown, newest).String()
 		}
 		hasChanged := before != subjectState{e.What, e.Listing}
-		mustAct := hasChanged || laterListing(newestKnown, newest) != newestKnown || advice > adviceBefore
+		delaysMore := settlementOf(view, key, list, now).writeTo(e)
+		mustAct := hasChanged || delaysMore || laterListing(newestKnown, newest) != newestKnown || advice > adviceBefore
 		if !hasChanged && advice == adviceBefore {
 			return mustAct
 		}

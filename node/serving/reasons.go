@@ -18,7 +18,7 @@ func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 	for i := range reasons {
 		r := &reasons[i]
 		if r.Rule != "" || r.Case == nil || len(r.Case.Members) == 0 {
-			messages = append(messages, reasonMessage(r))
+			messages = append(messages, reasonMessage(r, isSeparate))
 			continue
 		}
 		id := r.Case.ID()
@@ -35,7 +35,7 @@ func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 			cases = map[risk.ListingID]int{}
 		}
 		cases[id] = len(messages)
-		m := reasonMessage(r)
+		m := reasonMessage(r, isSeparate)
 		m.CaseId, m.Matched = id.String(), []*apiv1.Matched{matched}
 		messages = append(messages, m)
 	}

@@ -27,6 +27,12 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 	if v.RulesVersion != 0 {
 		m.RulesHash = r.rulesHash[:]
 	}
+	if v.Settlement != 0 {
+		m.Settlement, m.SettlementUntilMs = v.Settlement.String(), v.SettlementUntil
+	}
+	if v.WarnsPayer {
+		m.PayerWarning, m.PayerWarningZh = risk.PayerWarning, risk.PayerWarningZH
+	}
 	if len(v.Shadow) > 0 {
 		m.Shadow = append([]string(nil), v.Shadow...)
 	}
@@ -41,7 +47,7 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 func foreignMessage(name string, f *check.Foreign) *apiv1.OtherInstitution {
 	m := &apiv1.OtherInstitution{Name: name, OnError: f.OnError.String()}
 	for i := range f.Unlisted {
-		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i]))
+		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i], true))
 	}
 	for _, standing := range f.Standing {
 		m.Standing = append(m.Standing, &apiv1.StandingListing{Token: standing.Token[:], Reporter: standing.Reporter.String(), ReportedAtMs: standing.ReportedAt, ReportedAtLeaf: standing.Leaf})
@@ -51,14 +57,15 @@ func foreignMessage(name string, f *check.Foreign) *apiv1.OtherInstitution {
 
 func weightMessage(w *risk.SubjectWeight) *apiv1.Weight {
 	return &apiv1.Weight{Subject: int32(w.Subject), Confidence: uint32(w.Confidence), Origins: uint32(w.Origins),
-		Authority: w.Authority, AtMost: w.AtMost.String(), ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.String(), NameOnly: w.Named}
+		Authority: w.Authority, AtMost: w.AtMost.String(), ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.String(), NameOnly: w.Named,
+		WarnsPayer: w.Prepayments.WarnsPayer, DelaysSettlement: w.Prepayments.Delays, SettlementUntilMs: w.Prepayments.Until}
 }
 
-func reasonMessage(r *risk.Reason) *apiv1.Reason {
+func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	m := &apiv1.Reason{
 		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.Exit(r.Exit), Subject: int32(r.Subject),
-		ExpiresAtMs: r.Expires,
+		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.OfPayer,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()

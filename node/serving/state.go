@@ -38,7 +38,7 @@ func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.
 // BatchOf returns the changes that a transaction has made to the store, for the checker. It leaves out changes
 // of rules and of the policy.
 func BatchOf(changes store.Cut) check.Batch {
-	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time,
+	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time, Protocol: changes.Protocol,
 		Linked: touchedKeys(changes.Linked), Unlinked: touchedKeys(changes.Unlinked)}
 }
 
@@ -68,6 +68,13 @@ func StateAt(st *store.Store, institution string) (check.Batch, error) {
 		return check.Batch{}, err
 	}
 	batch.Time = clock.Time
+	network, err := st.Network()
+	if err != nil {
+		return check.Batch{}, err
+	}
+	if network != nil {
+		batch.Protocol = network.Protocol
+	}
 	if batch.Policy, err = st.Policy(); err != nil {
 		return check.Batch{}, err
 	}

@@ -1,0 +1,19 @@
+package apiv1
+
+// AnswerSettlement is the part of an [Answer] about the payee's money. All fields are left out if the
+// money is settled as usual and the payer needs no warning.
+type AnswerSettlement struct {
+	// Settlement is delay_settlement or hold_funds.
+	Settlement string `json:"settlement,omitempty"`
+	// SettlementUntil is left out if the settlement has no fixed end.
+	SettlementUntil string `json:"settlement_until,omitempty"`
+	// PayerWarning is a sentence about the merchant that a wallet can show.
+	PayerWarning   string `json:"payer_warning,omitempty"`
+	PayerWarningZH string `json:"payer_warning_zh,omitempty"`
+}
+
+// SettlementOf returns the part of a response about the payee's money.
+func SettlementOf(r *CheckResponse) AnswerSettlement {
+	return AnswerSettlement{Settlement: r.GetSettlement(), SettlementUntil: Moment(r.GetSettlementUntilMs()),
+		PayerWarning: r.GetPayerWarning(), PayerWarningZH: r.GetPayerWarningZh()}
+}

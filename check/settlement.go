@@ -1,0 +1,168 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// A verdict says two things: what the payer needs, and what to do with the payee's money. A verdict
+// without reasons needs none of this file.
+
+// payeeListings has the data about the payee's listings that is needed after all subjects were looked up.
+type payeeListings struct {
+	listed      rules.Party      // the payee's subjects whose listings the rules see
+	started     []*risk.Standing // listings with the start of a delay, in any state
+	unconfirmed []firstReport
+	endangering []*risk.Standing // memory for weighPrepayments
+}
+
+// firstReport is a credible report about prepaid money that no second origin has confirmed.
+type firstReport struct {
+	listing *risk.Listing
+	weight  int // index in the weights of the verdict
+}
+
+// resetPayee resets the data about the payee's listings. Few checks have any, so few pay for this.
+func (w *work) resetPayee() {
+	p := &w.payee
+	if p.listed == (rules.Party{}) && len(p.started) == 0 {
+		return
+	}
+	clear(p.started)
+	clear(p.unconfirmed)
+	p.listed, p.started, p.unconfirmed = rules.Party{}, p.started[:0], p.unconfirmed[:0]
+}
+
+func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
+
+// addDelayStarts records the listings of a token that have started a delay. Their state and their
+// purposes do not matter, because the reporter can change both.
+func (w *work) addDelayStarts(s *Subject, list []risk.Standing) {
+	for i := range list {
+		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
+			w.payee.started = append(w.payee.started, &list[i])
+		}
+	}
+}
+
+// weighPrepayments weighs the current subject's listings whose codes endanger prepaid money. It weighs
+// them apart from the others, because a report about something else does not confirm them. The
+// subject's weight must be the last one of the verdict, and most is its strictest advice.
+func (w *work) weighPrepayments(most risk.Advice) {
+	list := w.payee.endangering[:0]
+	for _, s := range w.matching {
+		if risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.ActiveAt(w.now) && s.Body.Category != risk.CategoryName {
+			list = append(list, s)
+		}
+	}
+	if w.payee.endangering = list; len(list) == 0 {
+		return
+	}
+	defer clear(list)
+	weight, last := w.view.policy.Weigh(w.now, list), len(w.verdict.Weights)-1
+	result := &w.verdict.Weights[last].Prepayments
+	for i, s := range list {
+		if adviceOf(s, w.now, w.phase, min(most, weight.AtMost)) < risk.StepUp {
+			continue
+		}
+		result.WarnsPayer = true
+		switch {
+		case w.view.protocol < risk.FirstProtocolWithSettlement || isSoftenedByComplaint(&s.Listing, w.now):
+		case weight.Origins >= 2 || weight.Authority:
+			result.Delays = true
+		case len(list) == 1 || w.view.policy.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
+			w.payee.unconfirmed = append(w.payee.unconfirmed, firstReport{&s.Listing, last})
+		}
+	}
+}
+
+// isSoftenedByComplaint reports whether a listing must not touch money, because the hub has decided so
+// or because an answer to a complaint is late.
+func isSoftenedByComplaint(l *risk.Listing, now int64) bool {
+	return l.VerifiesAt(now) || l.Dispute.AtMost != 0 && l.Dispute.AtMost < risk.DelaySettlement
+}
+
+// setSettlement sets the advice for the payee's money and the warning for the payer. It returns the
+// advice for the payment; see [risk.Measures.Advice].
+func (w *work) setSettlement() risk.Advice {
+	v := w.verdict
+	for _, first := range w.payee.unconfirmed {
+		if end, p := risk.DelayEnd(first.listing, w.payee.started, w.now), &v.Weights[first.weight].Prepayments; w.now < end {
+			p.Delays, p.Until = true, max(p.Until, end)
+		}
+	}
+	var measures risk.Measures
+	for i := range v.Weights {
+		measures.AddPrepayments(v.Weights[i].Prepayments)
+	}
+	for i := range v.Reasons {
+		r := &v.Reasons[i]
+		if r.Advice > risk.Observe && w.view.protocol >= risk.FirstProtocolWithSettlement {
+			r.OfPayer = w.isOfPayer(r)
+		}
+		measures.AddReason(r.Advice, r.OfPayer)
+	}
+	v.Settlement, v.SettlementUntil = measures.Settlement()
+	v.WarnsPayer = measures.WarnsPayer()
+	return measures.Advice()
+}
+
+// isOfPayer returns the value of [risk.Reason.OfPayer].
+func (w *work) isOfPayer(r *risk.Reason) bool {
+	switch {
+	case slices.Contains(faultReasons, r.Rule):
+		// A fault is no reason to verify this payer. But the advice for a fault is the least advice of the
+		// answer, so a milder one for the payer must not replace it.
+		return r.Advice > risk.Limit
+	case r.Subject != noSubject:
+		return !w.subjects[r.Subject].isOnPayeesSide()
+	}
+	return r.OfPayer // see firedReason
+}
+
+var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
+
+// firedReason returns the reason for the rule with the index i among the fired rules of a decision.
+func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
+	r := ruleReason(d.Fired[i], d.Given[i])
+	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
+		return r
+	}
+	if d.Grounds[i].AreOnlyThePayment() {
+		r.OfPayer = !r.Advice.IsAboutMoney()
+		return r
+	}
+	var payee rules.Party
+	for j := range w.subjects {
+		if s := &w.subjects[j]; s.isOnPayeesSide() {
+			payee.Add(s.Role, s.Kind)
+		}
+	}
+	r.OfPayer = !d.Grounds[i].AreAbout(payee, w.payee.listed)
+	return r
+}
+
+// Settlement returns the advice for a merchant's money and its end, if the listings of one token delay the
+// settlement in any phase because prepaid money is in danger. Otherwise it returns zeros. Like
+// [View.Advises], it considers neither rules nor exceptions. all must have all listings of the token.
+func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.Standing, now int64) (advice risk.Advice, until int64) {
+	at := slices.IndexFunc(all, func(s risk.Standing) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
+	if at < 0 {
+		return 0, 0
+	}
+	asked := risk.Asked{Kind: kind, Scope: all[at].Listing.Item.Scope, Token: token}
+	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.Asked{asked}}}}
+	w.addDelayStarts(&w.subjects[0], all)
+	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
+		first := len(w.inForce)
+		w.addMatching(&asked, all, risk.PurposeScreening, 0, first)
+		w.weighListings(&w.subjects[0], first, false)
+	}
+	w.setSettlement()
+	if !slices.ContainsFunc(w.verdict.Weights, func(s risk.SubjectWeight) bool { return s.Prepayments.Delays }) {
+		return 0, 0
+	}
+	return w.verdict.Settlement, w.verdict.SettlementUntil
+}

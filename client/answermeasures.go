@@ -1,0 +1,49 @@
+package client
+
+import (
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+)
+
+func (s *askedSubject) isOnPayeesSide() bool {
+	role, err := risk.ParseRole(s.role)
+	if err != nil { // the caller has named no role
+		role = risk.RoleOther
+	}
+	return risk.IsOnPayeesSide(s.subject.Kind, role)
+}
+
+// addReasonsToAdvice updates an answer after the client has added a number of reasons to it. The node's
+// own advice still counts, even if the answer has no reason for it.
+func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
+	advice, err := risk.ParseAdvice(answer.Advice)
+	if err != nil || added == 0 {
+		return err
+	}
+	var measures risk.Measures
+	measures.AddReason(advice, false)
+	return setMeasures(answer, measures)
+}
+
+// setMeasures adds the reasons and weights of an answer to the measures. From these it sets the advice, the
+// settlement and the warning for the payer, as a node does.
+func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
+	for _, r := range answer.Reasons {
+		advice, err := risk.ParseAdvice(r.Advice)
+		if err != nil {
+			return err
+		}
+		measures.AddReason(advice, r.OfPayer)
+	}
+	for _, w := range answer.Weights {
+		measures.AddPrepayments(risk.Prepayments{WarnsPayer: w.WarnsPayer, Delays: w.DelaysSettlement, Until: w.SettlementUntilMs})
+	}
+	answer.Advice, answer.Settlement, answer.SettlementUntilMs = measures.Advice().String(), "", 0
+	if settlement, until := measures.Settlement(); settlement != 0 {
+		answer.Settlement, answer.SettlementUntilMs = settlement.String(), until
+	}
+	if !measures.WarnsPayer() {
+		answer.PayerWarning, answer.PayerWarningZh = "", ""
+	}
+	return nil
+}

@@ -1,0 +1,50 @@
+package inbox
+
+import (
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// settlement is the advice for the money of watched merchants. The zero value is no advice.
+type settlement struct {
+	advice risk.Advice
+	until  int64 // Unix milliseconds; zero if the advice has no fixed end
+}
+
+// settlementOf returns the advice for the money of a watched subject with these listings.
+func settlementOf(view *check.View, key store.Key, list []risk.Standing, now int64) (s settlement) {
+	s.advice, s.until = view.Settlement(key.Kind, key.Token, list, now)
+	return s
+}
+
+func settlementIn(e *apiv1.InboxEntry) settlement {
+	advice, _ := risk.ParseAdvice(e.Settlement) // zero if the entry has none
+	return settlement{advice, e.SettlementUntilMs}
+}
+
+// exceeds reports whether s is stricter than another advice, or lasts longer.
+func (s settlement) exceeds(other settlement) bool {
+	if s.advice != other.advice {
+		return s.advice > other.advice
+	}
+	return other.until != 0 && (s.until == 0 || s.until > other.until)
+}
+
+// or returns the stricter or longer one of two advices.
+func (s settlement) or(other settlement) settlement {
+	if other.exceeds(s) {
+		return other
+	}
+	return s
+}
+
+// writeTo puts the advice into an entry. It reports whether the advice exceeds the entry's earlier one.
+func (s settlement) writeTo(e *apiv1.InboxEntry) bool {
+	exceeds := s.exceeds(settlementIn(e))
+	if e.Settlement, e.SettlementUntilMs = "", s.until; s.advice != 0 {
+		e.Settlement = s.advice.String()
+	}
+	return exceeds
+}

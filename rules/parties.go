@@ -1,0 +1,35 @@
+package rules
+
+import "github.com/risknet/risknet/risk"
+
+// Party is a set of subjects of a payment, such as all identifiers of the payee. The zero value is
+// empty.
+type Party struct{ set subjects }
+
+// Add adds a subject.
+func (p *Party) Add(role risk.Role, kind risk.Kind) {
+	p.set |= subjectAny | roleBit(role) | kindBit(kind)
+}
+
+// Grounds has the subjects whose facts have made a rule fire.
+type Grounds struct {
+	listed subjects // the rule needs a listing of one of them, and they have one
+	moves  subjects // the rule reads their velocity
+}
+
+func (r *compiled) grounds(listed subjects) Grounds {
+	g := Grounds{moves: r.moves}
+	for _, asked := range r.asks {
+		g.listed |= asked & listed
+	}
+	return g
+}
+
+// AreOnlyThePayment reports whether the rule has read neither a listing nor velocity.
+func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
+
+// AreAbout reports whether the rule has fired because of a party: it has read one of the party's
+// listings, or only the party's velocity. Listed has the subjects of the party that have listings.
+func (g Grounds) AreAbout(party, listed Party) bool {
+	return g.listed&listed.set != 0 || g.listed == 0 && g.moves != 0 && g.moves&^party.set == 0
+}
