@@ -31,6 +31,7 @@ var rooms = map[string][]string{
 	"textform":          {},
 	"token":             {"risk"},
 	"partner":           {"api/v1", "figures", "risk"},
+	"escrow":            {"api/v1", "partner", "risk"},
 	"rules":             {"risk"},
 	"rules/industry":    {},
 	"consensus":         {"fault", "internal/durable"},
@@ -38,7 +39,7 @@ var rooms = map[string][]string{
 	"store/lthash":      {"risk"},
 	"store/sst":         {"internal/durable"},
 	"check":             {"risk", "rules", "internal/blame", "internal/hugepages"},
-	"node":              {"api/v1", "risk", "rules", "ledger", "store", "check", "consensus", "fault", "settings", "internal/blame", "internal/durable", "internal/identity", "node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints", "node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/exceptions", "node/hubcall", "node/imports", "node/inbox", "node/ledgerhttp", "node/lookback", "node/partners", "node/peerledger", "node/permits", "node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system", "node/trials", "node/usual", "node/velocity", "node/wire"},
+	"node":              {"api/v1", "risk", "rules", "ledger", "store", "check", "consensus", "fault", "settings", "internal/blame", "internal/durable", "internal/identity", "node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints", "node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/escrows", "node/exceptions", "node/hubcall", "node/imports", "node/inbox", "node/ledgerhttp", "node/lookback", "node/partners", "node/peerledger", "node/permits", "node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system", "node/trials", "node/usual", "node/velocity", "node/wire"},
 	"node/env":          {"risk", "fault", "internal/durable", "internal/identity", "node/config"},
 	"node/alarms":       {"api/v1", "risk"},
 	"node/closeddays":   {"api/v1", "risk", "internal/identity", "node/env"},
@@ -54,8 +55,9 @@ var rooms = map[string][]string{
 	"node/complaints":   {"api/v1", "risk", "check", "internal/identity", "node/env", "node/serving", "node/shared"},
 	"node/imports":      {"api/v1", "risk", "store", "check", "node/env", "node/shared"},
 	"node/importrun":    {"risk", "store"},
-	"node/inbox":        {"api/v1", "risk", "store", "check", "partner", "internal/recordfile", "node/env", "node/config", "node/importrun", "node/shared", "node/wire"},
+	"node/inbox":        {"api/v1", "escrow", "risk", "store", "check", "partner", "internal/recordfile", "node/env", "node/config", "node/importrun", "node/shared", "node/wire"},
 	"node/partners":     {"api/v1", "risk", "ledger", "partner", "client/mask", "node/env", "node/inbox", "node/messages", "node/serving", "node/wire"},
+	"node/escrows":      {"api/v1", "risk", "store", "check", "ledger", "escrow", "partner", "client/mask", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire"},
 	"node/renewal":      {"internal/identity", "node/env"},
 	"node/messages":     {"api/v1", "partner", "internal/recordfile"},
 	"node/decisions":    {"api/v1", "risk", "rules", "token", "check", "internal/identity", "internal/recordlog"},
@@ -76,8 +78,8 @@ var rooms = map[string][]string{
 	"client/mask":       {"risk", "token"},
 	"client/sealed":     {},
 	"ask":               {"settings", "internal/durable", "internal/identity"},
-	"explain":           {"api/v1", "risk", "rules", "client", "internal/wallclock"},
-	"fields":            {"api/v1", "client", "client/listfile", "explain", "figures", "internal/bilingual", "partner", "risk", "internal/wallclock"},
+	"explain":           {"api/v1", "escrow", "risk", "rules", "client", "internal/wallclock"},
+	"fields":            {"api/v1", "escrow", "client", "client/listfile", "explain", "figures", "internal/bilingual", "partner", "risk", "internal/wallclock"},
 	"enrol":             {"api/v1", "risk", "node", "client", "internal/durable"},
 	"audit":             {"api/v1", "risk", "token", "rules", "ledger", "store", "check", "node", "client", "partner", "internal/durable", "internal/wallclock"},
 	"audit/outsider":    {},
@@ -87,8 +89,8 @@ var rooms = map[string][]string{
 	"testnet/bugs":      {},
 	"testnet/chaos":     {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
 	"testnet/frozen":    {"api/v1", "risk", "client"},
-	"console":           {"api/v1", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock"},
-	"cmd/risknet":       {"api/v1", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock"},
+	"console":           {"api/v1", "escrow", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock"},
+	"cmd/risknet":       {"api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock"},
 	"bench/compare":     {"api/v1", "client", "risk"},
 	"bench/peers":       {"risk", "check", "client"},
 	"bench/growth":      {"consensus", "node"},
@@ -129,7 +131,7 @@ var libraries = map[string][]string{
 	"cel.dev/cel-go":                      {"rules", "bench/peers"},
 	"github.com/bits-and-blooms/":         {"check"},
 	"golang.org/x/mod/sumdb":              {"ledger", "audit/outsider"},
-	"google.golang.org/grpc":              {"api/v1", "node", "node/answers", "node/brake", "node/cluster", "node/env", "node/exceptions", "node/closeddays", "node/ledgerhttp", "node/partners", "node/complaints", "node/inbox", "node/drafts", "node/hubcall", "node/imports", "node/shared", "node/lookback", "node/permits", "node/registry", "node/serving", "node/trials", "node/usual", "node/wire", "node/connect", "client", "bench/compare"},
+	"google.golang.org/grpc":              {"api/v1", "node", "node/answers", "node/brake", "node/cluster", "node/env", "node/escrows", "node/exceptions", "node/closeddays", "node/ledgerhttp", "node/partners", "node/complaints", "node/inbox", "node/drafts", "node/hubcall", "node/imports", "node/shared", "node/lookback", "node/permits", "node/registry", "node/serving", "node/trials", "node/usual", "node/wire", "node/connect", "client", "bench/compare"},
 	"github.com/prometheus/client_golang": {"node", "node/alarms", "node/serving"},
 	"github.com/spf13/cobra":              {"cmd/risknet"},
 	"github.com/nyaruka/phonenumbers":     {"token"},
@@ -146,11 +148,12 @@ var forbidden = map[string][]string{
 	"store":        {"time.Now", "time.Since", "rand.Read", "net.Dial", "net.Listen"},
 	"store/lthash": {"time.Now", "time.Since", "rand.Read", "os.Open", "os.ReadFile"},
 	"check":        {"sync.Mutex", "sync.RWMutex"},
+	"escrow":       {"time.Now", "time.Since", "rand.Int", "rand.IntN", "os.Open", "os.ReadFile", "net.Dial"},
 	"brake":        {"time.Now", "time.Since", "rand.Int", "rand.IntN", "os.Open", "os.ReadFile", "net.Dial"},
 }
 
 // pure packages start no goroutine.
-var pure = []string{"risk", "rules", "ledger", "token", "brake"}
+var pure = []string{"risk", "rules", "ledger", "token", "brake", "escrow"}
 
 const (
 	maxFunctionLines = 70

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/node/complaints"
 	"github.com/risknet/risknet/node/drafts"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/escrows"
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
@@ -52,6 +53,7 @@ type features struct {
 	exceptions   *exceptions.Keeper
 	identities   *exceptions.IdentityChecks
 	partners     *partners.Service
+	escrows      *escrows.Service
 	usual        *usual.Keeper
 }
 
@@ -114,8 +116,10 @@ func (n *Node) openFeatures() (err error) {
 	if f.identities, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
 		return err
 	}
-	f.partners, err = n.openPartners()
-	return err
+	if f.partners, err = n.openPartners(); err != nil {
+		return err
+	}
+	return f.openEscrows(&escrows.Network{Env: f.env, Store: n.store, Checker: n.checker, Keys: n.keys, Checks: checkService}, n.ready)
 }
 
 // lazyCheckService returns the service that answers checks. It must be called only after the node was
@@ -167,6 +171,7 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterOverridesServer(server, f.exceptions)
 	apiv1.RegisterAttestationsServer(server, f.identities)
 	apiv1.RegisterHoldsServer(server, f.partners)
+	apiv1.RegisterEscrowsServer(server, f.escrows)
 	apiv1.RegisterWarningsServer(server, f.partners)
 	apiv1.RegisterPartnersServer(server, f.partners)
 }
@@ -183,6 +188,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.exceptions.Run(ctx) })
 	group.Go(func() error { return f.identities.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
+	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.usual.Run(ctx) })
 }
 

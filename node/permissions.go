@@ -167,6 +167,21 @@ var permissions = []Permission{
 	{"/risknet.v1.PartnerNodes/DeliverMessages", no, no, no, no, recorded},
 	{"/risknet.v1.PartnerNodes/CopyMessages", no, no, no, no, recorded},
 
+	// An escrow is the acquirer's own affair. The node of another institution gets only the orders of its own customers.
+	{"/risknet.v1.Escrows/StartEscrow", own, own, no, no, no},
+	{"/risknet.v1.Escrows/ChangeEscrow", own, own, no, no, no},
+	{"/risknet.v1.Escrows/ListEscrows", own, own, no, own, no},
+	{"/risknet.v1.Escrows/GetEscrowNotice", own, own, no, own, no},
+	{"/risknet.v1.Escrows/AddEscrowOrders", own, own, no, no, no},
+	{"/risknet.v1.Escrows/ChangeEscrowOrders", own, own, no, no, no},
+	{"/risknet.v1.Escrows/ListEscrowOrders", own, own, no, own, no},
+	{"/risknet.v1.Escrows/WatchEscrowOrders", own, own, no, own, no},
+	{"/risknet.v1.Escrows/ListCustomerOrders", own, own, no, own, no},
+	{"/risknet.v1.Escrows/ConfirmDeliveries", own, own, no, no, no},
+	{"/risknet.v1.Escrows/ListConfirmations", own, own, no, own, no},
+	{"/risknet.v1.EscrowNodes/FindCustomerOrders", no, no, no, no, recorded},
+	{"/risknet.v1.EscrowNodes/SendConfirmations", no, no, no, no, recorded},
+
 	{"/risknet.v1.Overrides/PutOverride", own, own, no, own, no},
 	{"/risknet.v1.Overrides/RemoveOverride", own, own, no, own, no},
 	{"/risknet.v1.Overrides/PutOverrides", own, own, no, own, no},

@@ -160,6 +160,8 @@ type InboxEntry struct {
 	// payments_stopped: more than usual. listings_doubted: the new ones of a reporter stop unusually many payments somewhere.
 	// exceptions_unneeded: exceptions of the institution let somebody pass whose listing was taken back since.
 	// payments_can_go_on: rules had held or refused payments, and nothing stops them since the rules have changed.
+	// escrow_possible: the reports about a watched merchant permit an escrow. escrow_decide, escrow_due, escrow_suspended,
+	// escrow_needs_merchant and escrow_ended, with the end_reason of the Escrow as reason.
 	// rules_braked: rules of a new set run as before, because they stopped too many good payments at nodes of the
 	// institution. members_braked: at the hub, other institutions say the same.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.
@@ -255,8 +257,10 @@ type InboxEntry struct {
 	// See the same fields of CheckResponse.
 	Settlement        string `protobuf:"bytes,55,opt,name=settlement,proto3" json:"settlement,omitempty"`
 	SettlementUntilMs int64  `protobuf:"varint,56,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Of entries about an escrow: its id. Their count is a number of orders.
+	Escrow        string `protobuf:"bytes,60,opt,name=escrow,proto3" json:"escrow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InboxEntry) Reset() {
@@ -639,6 +643,13 @@ func (x *InboxEntry) GetSettlementUntilMs() int64 {
 	return 0
 }
 
+func (x *InboxEntry) GetEscrow() string {
+	if x != nil {
+		return x.Escrow
+	}
+	return ""
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -935,7 +946,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe0\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xf8\n" +
 	"\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
@@ -993,7 +1004,8 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\n" +
 	"settlement\x187 \x01(\tR\n" +
 	"settlement\x12.\n" +
-	"\x13settlement_until_ms\x188 \x01(\x03R\x11settlementUntilMs\"\x93\x01\n" +
+	"\x13settlement_until_ms\x188 \x01(\x03R\x11settlementUntilMs\x12\x16\n" +
+	"\x06escrow\x18< \x01(\tR\x06escrow\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +

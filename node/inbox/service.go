@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -85,6 +86,10 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	if previous := k.Get(req.Id); req.State == Done && partner.WaitsForAnswer(previous) && previous.State != Done {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("%s 正在等待本机构答复，答复后该待办自动办结",
 			"id: %s waits for your answer, which closes the entry; answer with risknet hold or risknet warning, or in the console", previous.Partner))
+	}
+	if previous := k.Get(req.Id); req.State == Done && escrow.WaitsForDecision(previous) && previous.State != Done {
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
+			"id: the kept orders wait for your decision, which closes the entry; decide with risknet escrow decide"))
 	}
 	e, err := k.Follow(req)
 	if _, isConflict := errors.AsType[*OtherError](err); isConflict {

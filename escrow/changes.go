@@ -1,0 +1,96 @@
+package escrow
+
+import (
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/partner"
+)
+
+// Admit validates a new event of an order. It returns false if the event would change nothing, because callers repeat
+// a call that got no answer. If the event moves money and has no amount, Admit sets it to all that is open.
+func (o *Order) Admit(e *Event) (isNew bool, err error) {
+	switch e.What {
+	case Confirmed, Delivered, Pay:
+		return o.admitRelease(Due, PaidOut)
+	case Return:
+		return o.admitRelease(ToReturn, Returned)
+	case PaidOut:
+		return o.admitPayment(e, Due)
+	case Returned:
+		return o.admitPayment(e, ToReturn)
+	case Refunded:
+		return o.admitRefund(e)
+	case Remove:
+		if o.State != Kept || o.Open != o.Amount || o.events >= maxOrderEvents {
+			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because something has happened to it since it was added", o.Order)
+		}
+		return true, nil
+	}
+	return false, bilingual.Errorf("没有 %q 这种操作", "change: %q is not known", e.What)
+}
+
+// admitRelease validates an event after which the order has the state next, and later the state final.
+func (o *Order) admitRelease(next, final string) (bool, error) {
+	if o.State == Kept || o.State == next || o.State == final {
+		return o.State == Kept, nil
+	}
+	return false, o.wrongState()
+}
+
+func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
+	if earlier := o.find(e.What, ""); earlier != nil && (e.Amount == 0 || e.Amount == earlier.Amount) {
+		return false, nil
+	}
+	switch {
+	case o.State != needed:
+		return false, o.wrongState()
+	case o.hasHeld:
+		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; move no money before that hold ends (risknet hold list)", o.Order, o.Hold)
+	case e.Amount != 0 && e.Amount != o.Open:
+		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, and not %s; move the open amount", o.Order, o.money(o.Open), o.money(e.Amount))
+	}
+	e.Amount = o.Open
+	return true, nil
+}
+
+func (o *Order) admitRefund(e *Event) (bool, error) {
+	earlier := o.find(Refunded, e.Reference)
+	// A refund that is known only from a hold can still be recorded here, with its number.
+	refundable := o.Open + max(0, o.holdRefunds-o.ownRefunds)
+	switch {
+	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:
+		return false, nil
+	case earlier != nil:
+		return false, bilingual.Errorf("订单 %s 已登记编号为 %q 的退款 %s；另一笔退款请使用其自己的编号",
+			"reference: order %s has the refund %q of %s already; give another refund its own number", o.Order, e.Reference, o.money(earlier.Amount))
+	case o.Open == 0 && o.State != Refunded:
+		return false, o.wrongState()
+	case e.Amount > refundable:
+		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, and not %s", o.Order, o.money(o.Open), o.money(e.Amount))
+	case e.Amount != 0 && e.Amount < refundable && o.events >= maxOrderEvents:
+		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has %d records, which is the most; only all the rest can be refunded now", o.Order, maxOrderEvents)
+	}
+	if e.Amount == 0 {
+		e.Amount = refundable
+	}
+	return true, nil
+}
+
+func (o *Order) money(minor int64) string { return partner.Amount(minor, o.Currency) }
+
+// wrongState returns the error for an event that does not fit the state of the order.
+func (o *Order) wrongState() error {
+	switch o.State {
+	case Kept:
+		return bilingual.Errorf("订单 %s 仍在监管中：付款人机构或承运方尚未确认送达，也无人作出决定；请勿划转资金",
+			"orders: %s is still kept, because neither the buyer's institution nor the carrier has confirmed its delivery, and no person has decided; move no money", o.Order)
+	case Due:
+		return bilingual.Errorf("订单 %s 应结算给商户；结算后请用 risknet escrow paid 登记", "orders: %s is due to the merchant; pay it out (risknet escrow paid)", o.Order)
+	case ToReturn:
+		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s goes back to the buyer, as a person has decided; return it (risknet escrow returned)", o.Order)
+	case PaidOut:
+		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so the escrow has no money of it", o.Order, o.money(o.PaidOut))
+	case Returned:
+		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so the escrow has no money of it", o.Order, o.money(o.Returned))
+	}
+	return bilingual.Errorf("订单 %s 已退款，监管中已无其资金", "orders: %s was refunded, so the escrow has no money of it", o.Order)
+}

@@ -1,0 +1,135 @@
+// Package escrow computes the state of an escrow (资金监管): an acquirer keeps the money of its own merchant's orders
+// until they are delivered, because the merchant is reported to endanger prepaid money.
+//
+// Nodes store events and never change one. The state follows from the events in the order of [Compare], so nodes
+// with the same events have the same state, in whatever order the events have arrived. The package has no clock.
+//
+//   - basis.go: whether the listings of a merchant permit an escrow
+//   - escrow.go: the state of an escrow, and the sums of its orders
+//   - order.go: the state of an order
+//   - changes.go: which changes of an order are allowed
+//   - valid.go: the form of texts, orders and amounts
+//   - notice.go: the text for the merchant
+package escrow
+
+import (
+	"cmp"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+// Event is one fact about an escrow or an order.
+type Event = apiv1.EscrowEvent
+
+// The kinds of events about a whole escrow. They are stored, so they never change.
+const (
+	Start   = "start"
+	Rekey   = "rekey" // the merchant was named again
+	Keep    = "keep"
+	Suspend = "suspend"
+	Resume  = "resume"
+	End     = "end"
+)
+
+// The kinds of events about an order. The last three are also its final states.
+const (
+	Add          = "add"
+	Remove       = "remove"
+	Delivered    = "delivered" // the carrier says so
+	Confirmed    = "confirmed" // the buyer's institution says that it was delivered
+	Pay          = "pay"       // a person's decision
+	Return       = "return"    // a person's decision
+	HoldReturned = "hold_returned"
+	HoldRefunded = "hold_refunded"
+	PaidOut      = "paid_out"
+	Refunded     = "refunded"
+	Returned     = "returned"
+)
+
+// The states of an escrow.
+const (
+	Running   = "running"
+	Suspended = "suspended"
+	Ended     = "ended"
+)
+
+// The states of an order that has open money.
+const (
+	Kept     = "kept"
+	Due      = "due"
+	ToReturn = "to_return"
+)
+
+// The tasks of a settlement system.
+const (
+	ToDoPayOut = "pay_out"
+	ToDoReturn = "return"
+)
+
+// The reasons why an order is not kept any more. ByDecision is also a reason for the end of an escrow.
+const (
+	ByBuyer    = "buyer"
+	ByCarrier  = "carrier"
+	ByDecision = "decided"
+	ByEnd      = "escrow_ended"
+)
+
+// The reasons why the listings of a merchant do not permit an escrow any more.
+const (
+	ListingWithdrawn = "listing_withdrawn"
+	ListingExpired   = "listing_expired"
+	ListingUndone    = "listing_undone"
+	ListingLifted    = "listing_lifted"
+	ListingSuspended = "listing_suspended"
+	Complaint        = "complaint"
+	TooFewOrigins    = "too_few_origins"
+)
+
+// The states of a confirmation that an order was delivered.
+const (
+	Waiting      = "waiting"
+	Accepted     = "accepted"
+	UnknownOrder = "unknown_order"
+	TooLate      = "too_late"
+)
+
+// OtherInstitution names a buyer's institution that has no node.
+const OtherInstitution = "other"
+
+const day = 24 * time.Hour
+
+const (
+	// DecideAfter is the time from the start of an escrow until a person has to decide about its orders.
+	DecideAfter = 30 * day
+	// DecideAhead is how long before that time the inbox asks for the decision.
+	DecideAhead = 3 * day
+	// MaxKeep is how far ahead the next decision can be.
+	MaxKeep = 90 * day
+	// MaxSuspension is how long orders stay kept while a listing that the escrow needs is suspended. Money that was
+	// paid out cannot be recovered, so the hub gets this time to examine the listing. It is the time of a hold.
+	MaxSuspension = 72 * time.Hour
+	// Retention is how long an escrow is stored after its last event, if it has ended and has no open money.
+	Retention = 180 * day
+)
+
+const (
+	// MaxOrdersPerCall is the maximum number of orders that one call adds or changes.
+	MaxOrdersPerCall = 5_000
+	// MaxConfirmationsPerCall is the maximum number of deliveries that one call confirms.
+	MaxConfirmationsPerCall = 1_000
+	// MaxAmount is the highest amount of an order in minor units. The sum of 900,000 such orders fits an int64.
+	MaxAmount = 10_000_000_000_000
+	// maxOrderEvents limits the events of an order that leave it open, such as partial refunds.
+	maxOrderEvents = 50
+)
+
+// Compare orders events by time. Events of the same time are ordered by their content.
+func Compare(a, b *Event) int {
+	return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.What, b.What), cmp.Compare(a.Escrow, b.Escrow), cmp.Compare(a.Reference, b.Reference),
+		cmp.Compare(a.Amount, b.Amount), cmp.Compare(a.Currency, b.Currency), cmp.Compare(a.PaidBy, b.PaidBy), cmp.Compare(a.UntilMs, b.UntilMs),
+		cmp.Compare(a.Words, b.Words), cmp.Compare(a.By, b.By), cmp.Compare(a.LedgerSize, b.LedgerSize))
+}
+
+// WaitsForDecision reports whether only a decision about an escrow closes an entry of the inbox.
+func WaitsForDecision(e *apiv1.InboxEntry) bool { return e.GetWhat() == "escrow_decide" }

@@ -1,0 +1,163 @@
+package escrow
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+)
+
+// State is an escrow without its orders. Times are Unix milliseconds.
+type State struct {
+	Start *Event
+	End   *Event // nil until it has ended
+	// Tokens are all known tokens of the merchant. Acquirer is the code with which the last ones were made.
+	Tokens   []*apiv1.AskedToken
+	Acquirer string
+	// DecideBy is the time by which a person has to decide about the kept orders. Words is the reason for this time,
+	// if a person has set it.
+	DecideBy int64
+	Words    string
+	// SuspendedUntil is zero unless the escrow is suspended.
+	SuspendedUntil int64
+	// LedgerSize is the largest ledger from which an event follows. A node with a shorter ledger may lack the
+	// listings that permit the escrow, so it must not end it.
+	LedgerSize uint64
+	LastAt     int64 // of the last event
+}
+
+// StateOf applies the sorted events about a whole escrow. It returns nil if its start is missing.
+func StateOf(events []*Event) *State {
+	i := slices.IndexFunc(events, func(e *Event) bool { return e.What == Start })
+	if i < 0 {
+		return nil
+	}
+	s := &State{Start: events[i], DecideBy: events[i].AtMs + DecideAfter.Milliseconds()}
+	for _, e := range events {
+		if s.LastAt = e.AtMs; s.End != nil {
+			continue
+		}
+		s.LedgerSize = max(s.LedgerSize, e.LedgerSize)
+		switch e.What {
+		case Start, Rekey:
+			s.Tokens, s.Acquirer = append(s.Tokens, s.NewTokens(e.Tokens)...), e.Acquirer
+		case Keep:
+			s.DecideBy, s.Words = e.UntilMs, e.Words
+		case Suspend:
+			if s.SuspendedUntil == 0 { // several nodes may have recorded it
+				s.SuspendedUntil = e.UntilMs
+			}
+		case Resume:
+			s.SuspendedUntil = 0
+		case End:
+			s.End, s.SuspendedUntil = e, 0
+		}
+	}
+	return s
+}
+
+// NewTokens returns the given tokens that the escrow does not know.
+func (s *State) NewTokens(tokens []*apiv1.AskedToken) []*apiv1.AskedToken {
+	return slices.DeleteFunc(slices.Clone(tokens), func(t *apiv1.AskedToken) bool {
+		return slices.ContainsFunc(s.Tokens, func(known *apiv1.AskedToken) bool { return bytes.Equal(known.Token, t.Token) })
+	})
+}
+
+// IsAbout reports whether one of the tokens belongs to the escrow's merchant.
+func (s *State) IsAbout(tokens []*apiv1.AskedToken) bool {
+	return len(s.NewTokens(tokens)) < len(tokens)
+}
+
+// HasEpoch reports whether the escrow knows a token that was made with this key.
+func (s *State) HasEpoch(epoch uint32) bool {
+	return slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch })
+}
+
+// NewestToken returns the first token with the highest epoch, or nil.
+func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
+	for _, t := range tokens {
+		if newest == nil || t.Epoch > newest.Epoch {
+			newest = t
+		}
+	}
+	return newest
+}
+
+// View returns the escrow with the sums of its orders.
+func (s *State) View(orders []*Order) *apiv1.Escrow {
+	v := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
+		DecideByMs: s.DecideBy, Words: s.Words, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
+	if s.SuspendedUntil != 0 {
+		v.State = Suspended
+	}
+	if s.End != nil {
+		v.State, v.EndedAtMs, v.EndReason, v.Words, v.DecideByMs = Ended, s.End.AtMs, s.End.Reference, s.End.Words, 0
+	}
+	for _, o := range orders {
+		i, isKnown := slices.BinarySearchFunc(v.Sums, o.Currency, func(sum *apiv1.EscrowSum, currency string) int { return strings.Compare(sum.Currency, currency) })
+		if !isKnown {
+			v.Sums = slices.Insert(v.Sums, i, &apiv1.EscrowSum{Currency: o.Currency})
+		}
+		sum := v.Sums[i]
+		sum.TakenIn += o.Amount
+		sum.Open += o.Open
+		sum.PaidOut += o.PaidOut
+		sum.Refunded += o.Refunded
+		sum.Returned += o.Returned
+		sum.Excess += o.Excess
+		if o.State == Kept {
+			v.KeptOrders++
+		}
+		if o.ToDo != "" {
+			v.ToDoOrders++
+			sum.ToDo += o.Open
+		}
+	}
+	return v
+}
+
+// NeedsDecision reports whether a person has to decide about the kept orders of an escrow now.
+func NeedsDecision(v *apiv1.Escrow, now int64) bool {
+	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecideAhead.Milliseconds()
+}
+
+// ValidateNotEnded returns an error if the escrow has ended.
+func (s *State) ValidateNotEnded() error {
+	if s.End != nil {
+		return bilingual.Errorf("该资金监管已于 %s 结束；请照常结算该商户的资金", "id: the escrow has ended at %s; settle the merchant's money as usual", formatTime(s.End.AtMs))
+	}
+	return nil
+}
+
+// ValidateTakesOrders returns an error unless new orders can be added.
+func (s *State) ValidateTakesOrders() error {
+	if s.SuspendedUntil != 0 {
+		return bilingual.Errorf("清算机构已暂停该商户的名单记录，资金监管暂不接收新订单；新订单请照常结算",
+			"id: the escrow takes no new orders while the hub has suspended a listing of the merchant; settle them as usual")
+	}
+	return s.ValidateNotEnded()
+}
+
+// ValidateDecision returns an error unless a person can decide about orders now. Before that, the merchant has time
+// to deliver, and only a delivery pays an order out.
+func (s *State) ValidateDecision(now int64) error {
+	from := s.Start.AtMs + (DecideAfter - DecideAhead).Milliseconds()
+	if s.End == nil && now < from {
+		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
+			"id: a person can decide from %s on; until then an order is paid out when the buyer's institution or the carrier confirms its delivery. risknet escrow end ends the whole escrow", formatTime(from))
+	}
+	return s.ValidateNotEnded()
+}
+
+// ValidateUntil validates the time of the next decision.
+func ValidateUntil(until, now int64) error {
+	if until <= now+DecideAhead.Milliseconds() || until > now+(MaxKeep+day).Milliseconds() { // a date means the end of its day
+		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: give the date of the next decision, more than %d and at most %d days ahead", int(DecideAhead/day), int(MaxKeep/day))
+	}
+	return nil
+}
+
+func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }

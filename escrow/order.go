@@ -1,0 +1,184 @@
+package escrow
+
+import (
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/partner"
+)
+
+// Order is the state of an order. Its amount is always the sum of Open, PaidOut, Refunded and Returned.
+type Order struct {
+	*apiv1.EscrowOrder
+	// Release is the event after which the order is not kept any more, or nil.
+	Release *Event
+	LastAt  int64 // time of the last event
+	// Unsaved has events without a time for holds under which money went back to the buyer. They are counted already.
+	// The caller stores them, because a hold may be deleted before the escrow is.
+	Unsaved []*Event
+
+	applied    []*Event // the events since the order was added that have moved money
+	events     int
+	hasHeld    bool  // a hold has its money; Hold is also set while a hold is only allowed
+	ownRefunds int64 // sum of the refunds that were recorded in the escrow
+	// holdRefunds is the sum of the holds that were released because of a refund. That is usually a refund that is
+	// also recorded in the escrow, so only the higher of both sums counts.
+	holdRefunds int64
+}
+
+// AddOf returns the event with which an order was added, and the events after it. It returns nil if the order was
+// not added, or was removed. The events must be sorted.
+func AddOf(events []*Event) (add *Event, rest []*Event) {
+	isUntouched := true
+	for i, e := range events {
+		switch {
+		case e.What == Add && add == nil:
+			add, rest, isUntouched = e, events[i+1:], true
+		case e.What == Remove && isUntouched && !slices.ContainsFunc(events[i+1:nextAdd(events, i)], movesMoney):
+			add, rest = nil, nil
+		case movesMoney(e):
+			isUntouched = false
+		}
+	}
+	return add, rest
+}
+
+// nextAdd returns the index of the first event after index i that adds the order, or the number of events.
+func nextAdd(events []*Event, i int) int {
+	if n := slices.IndexFunc(events[i+1:], func(e *Event) bool { return e.What == Add }); n >= 0 {
+		return i + 1 + n
+	}
+	return len(events)
+}
+
+// movesMoney reports whether the acquirer has recorded a payment with an event. Such an order is never removed, even
+// if another node has accepted the removal.
+func movesMoney(e *Event) bool { return e.What == PaidOut || e.What == Refunded || e.What == Returned }
+
+// OrderOf applies the sorted events of an order. end is the end of its escrow, or nil. holds are the holds that
+// partners have asked for on this order. It returns nil if the order is in no escrow.
+func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
+	add, rest := AddOf(events)
+	if add == nil {
+		return nil
+	}
+	o := &Order{EscrowOrder: &apiv1.EscrowOrder{Escrow: add.Escrow, Order: add.Order, PaidBy: add.PaidBy, Amount: add.Amount, Currency: add.Currency, Open: add.Amount, AddedAtMs: add.AtMs},
+		LastAt: events[len(events)-1].AtMs, events: len(events)}
+	for _, e := range rest {
+		if end != nil && end.AtMs < e.AtMs {
+			o.release(end)
+		}
+		o.apply(e)
+	}
+	if end != nil {
+		o.release(end)
+	}
+	for _, h := range holds {
+		o.applyHold(h)
+	}
+	o.setState()
+	return o
+}
+
+// release ends the keeping of an order. The first reason counts, so that the task of a settlement system does not
+// change while the system works on it.
+func (o *Order) release(e *Event) {
+	if o.Release != nil || o.Open == 0 {
+		return
+	}
+	o.Release, o.By = e, e.By
+	switch e.What {
+	case Confirmed:
+		o.Reason = ByBuyer
+	case Delivered:
+		o.Reason, o.Reference = ByCarrier, e.Reference
+	case Pay, Return:
+		o.Reason, o.Reference = ByDecision, e.Words
+	case End:
+		o.Reason = ByEnd
+	}
+}
+
+// find returns the applied event of a kind with a reference, or nil.
+func (o *Order) find(what, reference string) *Event {
+	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == what && e.Reference == reference }); i >= 0 {
+		return o.applied[i]
+	}
+	return nil
+}
+
+func (o *Order) apply(e *Event) {
+	switch e.What {
+	case Confirmed, Delivered, Pay, Return:
+		o.release(e)
+		return
+	case PaidOut, Refunded, Returned, HoldReturned, HoldRefunded:
+	default: // also events of newer versions
+		return
+	}
+	if o.find(e.What, e.Reference) != nil { // several nodes have recorded the same fact
+		return
+	}
+	o.applied = append(o.applied, e)
+	amount, total := e.Amount, &o.Refunded
+	switch refunds := max(o.ownRefunds, o.holdRefunds); e.What {
+	case PaidOut:
+		total = &o.PaidOut
+	case Returned, HoldReturned:
+		total = &o.Returned
+	case Refunded:
+		o.ownRefunds += e.Amount
+		amount = max(o.ownRefunds, o.holdRefunds) - refunds
+	case HoldRefunded:
+		o.holdRefunds += e.Amount
+		amount = max(o.ownRefunds, o.holdRefunds) - refunds
+	}
+	moved := min(amount, o.Open)
+	*total += moved
+	o.Open -= moved
+	if movesMoney(e) { // a hold can also return money that the merchant had already
+		o.Excess += amount - moved
+	}
+}
+
+func (o *Order) setState() {
+	switch {
+	case o.Open == 0 && o.PaidOut > 0:
+		o.State = PaidOut
+	case o.Open == 0 && o.Returned > 0:
+		o.State = Returned
+	case o.Open == 0:
+		o.State = Refunded
+	case o.Release == nil:
+		o.State = Kept
+	case o.Release.What == Return:
+		o.State, o.ToDo = ToReturn, ToDoReturn
+	default:
+		o.State, o.ToDo = Due, ToDoPayOut
+	}
+	if o.Open == 0 {
+		o.Hold, o.hasHeld = "", false
+	}
+	if o.Hold != "" {
+		o.ToDo = ""
+	}
+}
+
+// applyHold counts the money that went back to the buyer under a hold, and makes the order wait for an open hold.
+func (o *Order) applyHold(h *apiv1.Hold) {
+	what, isHeld := "", h.State == partner.Held || h.State == partner.PartlyHeld
+	switch {
+	case o.Open == 0:
+	case isHeld, h.ToDo == partner.ToHold: // a request that nobody has allowed delays nothing
+		o.Hold, o.hasHeld = h.Id, o.hasHeld || isHeld
+	case h.State == partner.Returned:
+		what = HoldReturned
+	case h.State == partner.Released && h.Reason == "refunded":
+		what = HoldRefunded
+	}
+	if what != "" && h.Currency == o.Currency && o.find(what, h.Id) == nil {
+		e := &Event{Escrow: o.Escrow, Order: o.Order, What: what, Reference: h.Id, Amount: h.Held}
+		o.apply(e)
+		o.Unsaved = append(o.Unsaved, e)
+	}
+}

@@ -1,0 +1,258 @@
+package escrows
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/node/wire"
+)
+
+// book has the escrows and orders that follow from the stored events and the holds. A state or view in it is replaced
+// and never changed, so a caller can use it without the lock.
+type book struct {
+	holds Holds
+	// firstCursor is random. So a cursor of another node, or from before a restart, is recognised.
+	firstCursor uint64
+
+	mu            sync.Mutex
+	byRecord      map[string]*escrow.Event
+	escrows       map[string]*storedEscrow // by id
+	orders        map[string]*storedOrder  // by number; an order is in one escrow at most
+	staleOrders   map[string]bool          // numbers of orders whose state must be computed again
+	unsaved       map[string]bool          // numbers of orders with unsaved events about holds
+	holdsPosition uint64
+	cursor        uint64
+	changed       chan struct{} // closed with the next change of an order
+}
+
+type storedEscrow struct {
+	events []*escrow.Event
+	state  *escrow.State            // nil until the start has arrived from another node
+	orders map[string]*escrow.Order // by number
+	view   *apiv1.Escrow            // nil if it must be computed again
+	lastAt int64                    // time of the last event of the escrow or one of its orders
+}
+
+type storedOrder struct {
+	events []*escrow.Event
+	state  *escrow.Order // nil if it is in no escrow
+}
+
+// cursorBits is the number of bits of a cursor that count changes. With the 20 random bits above them, a cursor is
+// exact in every JSON reader.
+const cursorBits = 32
+
+func newBook(holds Holds) *book {
+	first := (1 + rand.Uint64N(1<<20-1)) << cursorBits
+	return &book{holds: holds, firstCursor: first, cursor: first, byRecord: map[string]*escrow.Event{}, escrows: map[string]*storedEscrow{}, orders: map[string]*storedOrder{},
+		staleOrders: map[string]bool{}, unsaved: map[string]bool{}, changed: make(chan struct{})}
+}
+
+// applyRecords adds or removes the events of records, which may come from another node and in any order.
+func (b *book) applyRecords(records []shared.Record) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for i := range records {
+		r := &records[i]
+		e, isKnown := b.byRecord[r.ID]
+		switch {
+		case r.IsRemoved && isKnown:
+			delete(b.byRecord, r.ID)
+			b.changeEvents(e, func(list []*escrow.Event) []*escrow.Event {
+				return slices.DeleteFunc(list, func(other *escrow.Event) bool { return other == e })
+			})
+		case !r.IsRemoved && !isKnown:
+			if e = (&escrow.Event{}); e.UnmarshalVT([]byte(r.Value)) != nil {
+				continue // a newer version has written the record
+			}
+			b.byRecord[r.ID] = e
+			b.changeEvents(e, func(list []*escrow.Event) []*escrow.Event {
+				at, _ := slices.BinarySearchFunc(list, e, escrow.Compare)
+				return slices.Insert(list, at, e)
+			})
+		}
+	}
+	b.wakeReaders()
+}
+
+func (b *book) wakeReaders() {
+	close(b.changed)
+	b.changed = make(chan struct{})
+}
+
+// changeEvents changes the list of events to which e belongs.
+func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*escrow.Event) {
+	if e.Order != "" {
+		if b.orders[e.Order] == nil {
+			b.orders[e.Order] = &storedOrder{}
+		}
+		b.orders[e.Order].events, b.staleOrders[e.Order] = change(b.orders[e.Order].events), true
+		return
+	}
+	stored := b.escrowWithID(e.Escrow)
+	before := stored.state
+	stored.events = change(stored.events)
+	stored.state, stored.view = escrow.StateOf(stored.events), nil
+	if stored.lastAt = max(stored.lastAt, e.AtMs); before == nil || stored.state == nil || before.End != stored.state.End {
+		for number := range stored.orders {
+			b.staleOrders[number] = true
+		}
+	}
+	b.dropIfEmpty(e.Escrow)
+}
+
+func (b *book) escrowWithID(id string) *storedEscrow {
+	if b.escrows[id] == nil {
+		b.escrows[id] = &storedEscrow{orders: map[string]*escrow.Order{}}
+	}
+	return b.escrows[id]
+}
+
+func (b *book) dropIfEmpty(id string) {
+	if stored := b.escrows[id]; len(stored.events) == 0 && len(stored.orders) == 0 {
+		delete(b.escrows, id)
+	}
+}
+
+// lock locks the book, and brings it up to date.
+func (b *book) lock() {
+	b.mu.Lock()
+	if len(b.orders) == 0 {
+		return
+	}
+	var numbers []string
+	numbers, b.holdsPosition = b.holds.OrdersWithChangedHolds(b.holdsPosition)
+	for _, number := range numbers {
+		if b.orders[number] != nil {
+			b.staleOrders[number] = true
+		}
+	}
+	before := b.cursor
+	for _, number := range slices.Sorted(maps.Keys(b.staleOrders)) {
+		b.computeOrder(number)
+	}
+	if len(b.staleOrders) > 0 {
+		b.staleOrders = map[string]bool{}
+	}
+	if b.cursor != before {
+		b.wakeReaders()
+	}
+}
+
+// update makes readers that wait see the orders whose holds have changed.
+func (b *book) update() {
+	b.lock()
+	defer b.mu.Unlock()
+}
+
+func (b *book) computeOrder(number string) {
+	order := b.orders[number]
+	before := order.state
+	if before != nil {
+		delete(b.escrows[before.Escrow].orders, number)
+		b.escrows[before.Escrow].view = nil
+		b.dropIfEmpty(before.Escrow)
+	}
+	order.state = nil
+	delete(b.unsaved, number)
+	if len(order.events) == 0 {
+		delete(b.orders, number)
+	}
+	add, _ := escrow.AddOf(order.events)
+	if add == nil {
+		return
+	}
+	stored, end := b.escrowWithID(add.Escrow), (*escrow.Event)(nil)
+	if stored.state != nil {
+		end = stored.state.End
+	}
+	o := escrow.OrderOf(order.events, end, b.holds.ReceivedHolds(number))
+	if before != nil {
+		o.Cursor = before.Cursor
+	}
+	if before == nil || !proto.Equal(before.EscrowOrder, o.EscrowOrder) {
+		b.cursor++
+		o.Cursor = b.cursor
+	}
+	order.state, stored.orders[number], stored.view, stored.lastAt = o, o, nil, max(stored.lastAt, o.LastAt)
+	if len(o.Unsaved) > 0 {
+		b.unsaved[number] = true
+	}
+}
+
+// The caller of the following methods has locked the book.
+
+// lastAt returns the time after which a new event must be: that of the last event of its escrow and of its order.
+func (b *book) lastAt(e *escrow.Event) (at int64) {
+	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
+		at = stored.lastAt
+	} else if stored != nil && stored.state != nil {
+		at = stored.state.LastAt
+	}
+	if order := b.orders[e.Order]; order != nil && len(order.events) > 0 {
+		at = max(at, order.events[len(order.events)-1].AtMs)
+	}
+	return at
+}
+
+func (b *book) findEscrow(id string) (*storedEscrow, error) {
+	if stored := b.escrows[id]; stored != nil && stored.state != nil {
+		return stored, nil
+	}
+	return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %.40q 的资金监管；全部记录见 risknet escrow list", "id: there is no escrow %.40q here; see risknet escrow list", id))
+}
+
+// order returns an order, or nil if it is in no escrow.
+func (b *book) order(number string) *escrow.Order {
+	if order := b.orders[number]; order != nil {
+		return order.state
+	}
+	return nil
+}
+
+func unknownOrderError(number string) error {
+	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is in no escrow here; see risknet escrow orders", number))
+}
+
+// list returns the escrows, the newest first.
+func (b *book) list() (list []*storedEscrow) {
+	for _, stored := range b.escrows {
+		if stored.state != nil {
+			list = append(list, stored)
+		}
+	}
+	slices.SortFunc(list, func(x, y *storedEscrow) int { return escrow.Compare(y.state.Start, x.state.Start) })
+	return list
+}
+
+// ordersAfter returns the wanted orders that have changed after a cursor, ordered by cursor.
+func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (list []*apiv1.EscrowOrder) {
+	if cursor < b.firstCursor || cursor > b.cursor {
+		cursor = 0
+	}
+	for _, order := range b.orders {
+		if o := order.state; o != nil && o.Cursor > cursor && isWanted(o) {
+			list = append(list, o.EscrowOrder)
+		}
+	}
+	slices.SortFunc(list, func(x, y *apiv1.EscrowOrder) int { return cmp.Compare(x.Cursor, y.Cursor) })
+	return list
+}
+
+// currentView returns the escrow with its sums.
+func (stored *storedEscrow) currentView() *apiv1.Escrow {
+	if stored.view == nil {
+		stored.view = stored.state.View(slices.Collect(maps.Values(stored.orders)))
+	}
+	return stored.view
+}

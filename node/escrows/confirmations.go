@@ -1,0 +1,270 @@
+package escrows
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
+)
+
+// A confirmation waits at the buyer's institution until a node of the acquirer has answered it. Each node of the
+// buyer's institution sends it meanwhile, so it arrives even if the node that has taken it is gone.
+
+// retryDelay is the pause after an acquirer has not answered.
+const retryDelay = 3 * time.Second
+
+// confirmationID returns the id of a confirmation's record. An order number has no spaces.
+func confirmationID(partner, order string) string { return partner + " " + order }
+
+// signedHash returns the hash that a node signs. No message about a hold begins with a zero byte, so one cannot pass
+// for the other.
+func signedHash(message []byte) ledger.Hash {
+	return sha256.Sum256(append([]byte("\x00risknet delivery\n"), message...))
+}
+
+func decodeConfirmation(value string) *apiv1.DeliveryConfirmation {
+	c := &apiv1.DeliveryConfirmation{}
+	if c.UnmarshalVT([]byte(value)) != nil {
+		return nil // a newer version has written the record
+	}
+	return c
+}
+
+// confirmation returns a stored confirmation, or nil.
+func (s *Service) confirmation(id string) *apiv1.DeliveryConfirmation {
+	if r, isStored := s.confirmations.Get(id); isStored {
+		return decodeConfirmation(r.Value)
+	}
+	return nil
+}
+
+func (s *Service) recordWaiting(records []shared.Record) {
+	for i := range records {
+		if decodeConfirmation(records[i].Value).GetState() == escrow.Waiting {
+			s.waiting.Store(records[i].ID, nil)
+		} else {
+			s.waiting.Delete(records[i].ID)
+		}
+	}
+}
+
+// saveConfirmations stores the confirmations that decide returns.
+func (s *Service) saveConfirmations(decide func() []*apiv1.DeliveryConfirmation) error {
+	return s.confirmations.Change(func() (records []shared.Record, err error) {
+		for _, c := range decide() {
+			data, err := c.MarshalVT()
+			if err != nil {
+				return nil, env.InternalError(err)
+			}
+			records = append(records, shared.Record{ID: confirmationID(c.Partner, c.Order), Value: string(data), EndsAt: c.AtMs + escrow.Retention.Milliseconds()})
+		}
+		return records, nil
+	})
+}
+
+// findAcquirer returns the name of the institution that a caller has named. It can be the caller's own institution,
+// because a buyer can be a customer of the merchant's acquirer.
+func (s *Service) findAcquirer(written string) (string, error) {
+	names, err := s.institutions()
+	if err != nil {
+		return "", err
+	}
+	if name := findName(names, written); name != "" {
+		return name, nil
+	}
+	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", written, listNames(names)))
+}
+
+// ConfirmDeliveries stores that customers of the institution have got their orders, and informs the acquirer.
+func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliveriesRequest) (*apiv1.ListConfirmationsResponse, error) {
+	acquirer, err := s.findAcquirer(req.Partner)
+	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.validateLive()); err != nil {
+		return nil, withStatus(err)
+	}
+	s.confirmations.Refresh(ctx)
+	var ids []string
+	err = s.saveConfirmations(func() (list []*apiv1.DeliveryConfirmation) {
+		for _, order := range req.Orders {
+			id := confirmationID(acquirer, order)
+			if old := s.confirmation(id); old == nil || old.State == escrow.UnknownOrder { // the acquirer may have added it since
+				list = append(list, &apiv1.DeliveryConfirmation{From: s.Institution(), Partner: acquirer, Order: order, AtMs: s.now(), By: s.Caller(ctx).Name, State: escrow.Waiting})
+			}
+			ids = append(ids, id)
+		}
+		return list
+	})
+	if err != nil {
+		return nil, err
+	}
+	sendCtx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_ = s.send(sendCtx, acquirer, ids) // the answer shows that they wait, and Run sends them again
+	response := &apiv1.ListConfirmationsResponse{}
+	for _, id := range ids {
+		if c := s.confirmation(id); c != nil {
+			response.Confirmations = append(response.Confirmations, c)
+		}
+	}
+	return response, nil
+}
+
+// ListConfirmations returns the institution's own confirmations.
+func (s *Service) ListConfirmations(ctx context.Context, req *apiv1.ListConfirmationsRequest) (*apiv1.ListConfirmationsResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, withStatus(err)
+	}
+	s.confirmations.Refresh(ctx)
+	after := confirmationID(req.AfterPartner, req.AfterOrder)
+	records := slices.DeleteFunc(slices.Collect(s.confirmations.All()), func(r shared.Record) bool { return r.ID <= after })
+	slices.SortFunc(records, func(a, b shared.Record) int { return strings.Compare(a.ID, b.ID) })
+	response := &apiv1.ListConfirmationsResponse{More: len(records) > maxPerAnswer}
+	for _, r := range records[:min(len(records), maxPerAnswer)] {
+		if c := decodeConfirmation(r.Value); c != nil {
+			response.Confirmations = append(response.Confirmations, c)
+		}
+	}
+	return response, nil
+}
+
+// sendWaiting sends the waiting confirmations. It does not wait for the acquirers, so one that does not answer delays
+// no other.
+func (s *Service) sendWaiting(ctx context.Context, senders *sync.WaitGroup) {
+	byAcquirer := map[string][]string{}
+	for key := range s.waiting.Range {
+		id := key.(string)
+		if _, isStored := s.confirmations.Get(id); !isStored { // its retention has ended
+			s.waiting.Delete(id)
+			continue
+		}
+		acquirer := id[:max(0, strings.LastIndexByte(id, ' '))]
+		byAcquirer[acquirer] = append(byAcquirer[acquirer], id)
+	}
+	for acquirer, ids := range byAcquirer {
+		if _, isBusy := s.sending.LoadOrStore(acquirer, nil); isBusy {
+			continue
+		}
+		senders.Go(func() {
+			defer s.sending.Delete(acquirer)
+			for part := range slices.Chunk(ids, escrow.MaxConfirmationsPerCall) {
+				if err := s.send(ctx, acquirer, part); err != nil {
+					s.Log.Debug("confirmations of deliveries wait for an acquirer", "institution", acquirer, "error", err)
+					env.Pause(ctx, retryDelay)
+					return
+				}
+			}
+		})
+	}
+}
+
+// send signs the confirmations that still wait, sends them to the acquirer, and stores its answers.
+func (s *Service) send(ctx context.Context, acquirer string, ids []string) error {
+	req, list, err := s.signWaiting(ids)
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	var response *apiv1.SendConfirmationsResponse
+	if acquirer == s.Institution() {
+		response, err = s.acceptConfirmations(ctx, acquirer, req)
+	} else {
+		response, err = callAcquirer(ctx, s, acquirer, func(ctx context.Context, node apiv1.EscrowNodesClient) (*apiv1.SendConfirmationsResponse, error) {
+			return node.SendConfirmations(ctx, req)
+		})
+	}
+	if err != nil {
+		return err
+	}
+	if len(response.States) != len(list) {
+		return status.Errorf(codes.Internal, "%s has answered %d of %d confirmations", acquirer, len(response.States), len(list))
+	}
+	return s.saveConfirmations(func() (answered []*apiv1.DeliveryConfirmation) {
+		for i, c := range list {
+			c.State = response.States[i]
+			if slices.Contains([]string{escrow.Accepted, escrow.UnknownOrder, escrow.TooLate}, c.State) && s.confirmation(confirmationID(acquirer, c.Order)).GetState() != escrow.Accepted {
+				answered = append(answered, c)
+			}
+		}
+		return answered
+	})
+}
+
+func (s *Service) signWaiting(ids []string) (req *apiv1.SendConfirmationsRequest, list []*apiv1.DeliveryConfirmation, err error) {
+	origin, err := s.Origin()
+	if err != nil {
+		return nil, nil, err
+	}
+	signer, err := s.Signer(origin)
+	if err != nil {
+		return nil, nil, err
+	}
+	req = &apiv1.SendConfirmationsRequest{}
+	for _, id := range ids {
+		c := s.confirmation(id)
+		if c.GetState() != escrow.Waiting {
+			continue
+		}
+		message, err := (&apiv1.DeliveryConfirmation{From: c.From, Partner: c.Partner, Order: c.Order, AtMs: c.AtMs}).MarshalVT()
+		if err != nil {
+			return nil, nil, err
+		}
+		signature, err := ledger.SignMessage(signedHash(message), signer)
+		if err != nil {
+			return nil, nil, err
+		}
+		req.Confirmations, list = append(req.Confirmations, &apiv1.SignedConfirmation{Message: message, Node: s.ID.String(), Signature: signature}), append(list, c)
+	}
+	return req, list, nil
+}
+
+// callAcquirer calls the nodes of another institution one after the other, until one answers.
+func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, call func(context.Context, apiv1.EscrowNodesClient) (Out, error)) (out Out, err error) {
+	nodes, err := s.OtherNodes()
+	if err != nil {
+		return out, err
+	}
+	reason := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: no node of %s answers; try again later", acquirer)
+	for _, record := range slices.DeleteFunc(nodes, func(r *risk.PutNode) bool { return r.Institution != acquirer }) {
+		conn, err := s.Dial(record)
+		if err != nil {
+			continue
+		}
+		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
+		out, err = call(callCtx, apiv1.NewEscrowNodesClient(conn))
+		cancel()
+		if err == nil {
+			return out, nil
+		}
+		if status.Code(err) == codes.Unimplemented {
+			reason = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to update it", record.Name, acquirer)
+		}
+	}
+	return out, wire.Refuse(codes.FailedPrecondition, reason)
+}
+
+// ListCustomerOrders asks an acquirer for the open orders of this institution's customers. It stores nothing.
+func (s *Service) ListCustomerOrders(ctx context.Context, req *apiv1.ListCustomerOrdersRequest) (*apiv1.ListCustomerOrdersResponse, error) {
+	acquirer, err := s.findAcquirer(req.Partner)
+	if err := cmp.Or(wire.KnownFieldsOnly(req), err); err != nil {
+		return nil, withStatus(err)
+	}
+	if acquirer == s.Institution() {
+		return s.customerOrders(ctx, acquirer, req.After), nil
+	}
+	return callAcquirer(ctx, s, acquirer, func(ctx context.Context, node apiv1.EscrowNodesClient) (*apiv1.ListCustomerOrdersResponse, error) {
+		return node.FindCustomerOrders(ctx, req)
+	})
+}

@@ -1,0 +1,165 @@
+package escrows
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/risk"
+)
+
+// maxEndedAge is how long after its end an escrow can still get the entry about its end.
+const maxEndedAge = 7 * 24 * time.Hour
+
+// updateEntries makes, changes and closes the inbox entries of all escrows. It compares them with the state each
+// time, so a crash between a change and its entry loses nothing.
+func (s *Service) updateEntries() error {
+	s.book.lock()
+	var views []*apiv1.Escrow
+	for _, stored := range s.book.list() {
+		views = append(views, s.view(stored))
+	}
+	s.book.mu.Unlock()
+	var errs []error
+	now := s.now()
+	for _, v := range views {
+		errs = append(errs,
+			s.setTask("escrow-decide-", v, escrow.NeedsDecision(v, now), &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}),
+			s.setTask("escrow-due-", v, v.ToDoOrders > 0, &apiv1.InboxEntry{What: "escrow_due", Count: v.ToDoOrders}),
+			s.setTask("escrow-key-", v, v.NeedsMerchant, &apiv1.InboxEntry{What: "escrow_needs_merchant"}),
+			s.setTask("escrow-suspended-", v, v.State == escrow.Suspended, &apiv1.InboxEntry{What: "escrow_suspended", DueMs: v.SuspendedUntilMs}),
+			s.addEndedEntry(v, now))
+	}
+	return errors.Join(errs...)
+}
+
+// setTask makes an entry open while its task exists, and closes it afterwards. If a person closes the entry although
+// the task exists, it is opened again a day later.
+func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *apiv1.InboxEntry) error {
+	id := prefix + v.Id
+	old := s.Inbox.Get(id)
+	if !exists {
+		return s.closeEntry(old)
+	}
+	now := s.now()
+	// closeEntry sets SinceMs to zero, so it differs from a person who closes the entry.
+	isNewTask := old.GetSinceMs() == 0 || old.DueMs != task.DueMs
+	isOverdue := task.DueMs != 0 && now >= task.DueMs
+	needsAction := isNewTask || old.State == inbox.Done && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
+		(isOverdue || old.State == inbox.Done) && now-old.AtMs >= (24*time.Hour).Milliseconds()
+	if !needsAction && old.Count == task.Count {
+		return nil
+	}
+	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		if isNewTask {
+			e.SinceMs = now
+		}
+		e.What, e.Count, e.DueMs = task.What, task.Count, task.DueMs
+		describeEscrow(e, v)
+		return needsAction
+	})
+}
+
+func describeEscrow(e *apiv1.InboxEntry, v *apiv1.Escrow) {
+	e.Escrow, e.Kind, e.Token, e.Code = v.Id, risk.KindMerchant.String(), v.Token, v.Code
+}
+
+// closeEntry closes an entry whose task does not exist any more. The entry may be nil.
+func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
+	if old.GetSinceMs() == 0 {
+		return nil
+	}
+	return s.Inbox.Put(old.Id, func(e *apiv1.InboxEntry) bool {
+		e.State, e.SinceMs, e.DueMs = inbox.Done, 0, 0
+		return false
+	})
+}
+
+// addEndedEntry reports that an escrow has ended with its listing. A person closes the entry after informing the
+// merchant.
+func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
+	id := "escrow-ended-" + v.Id
+	if v.State != escrow.Ended || v.EndReason == escrow.ByDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
+		return nil
+	}
+	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		e.What, e.Reason = "escrow_ended", v.EndReason
+		describeEscrow(e, v)
+		return true
+	})
+}
+
+// candidate is a watched merchant that is listed.
+type candidate struct {
+	token *apiv1.AskedToken
+	// judgedAt is when its listings were last read; zero if they have changed since.
+	judgedAt int64
+	code     uint32 // the risk type if its listings permit an escrow, else zero
+}
+
+// judgeInterval is how often the listings of a candidate are read again, because they also change with time.
+const judgeInterval = time.Minute
+
+// updatePossibleEntries points to an escrow when the listings of a watched merchant begin to permit one. The inbox
+// changes the merchant's own entry with each new listing, so only changed entries need to be read.
+func (s *Service) updatePossibleEntries() error {
+	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.Most, nil)
+	for _, e := range changed {
+		s.inboxCursor = max(s.inboxCursor, e.Cursor)
+		if e.Kind == risk.KindMerchant.String() && e.Token != nil && e.Escrow == "" {
+			s.candidates[fmt.Sprintf("escrow-possible-%x", e.Token.Token)] = &candidate{token: e.Token}
+		}
+	}
+	var errs []error
+	for id, c := range s.candidates {
+		errs = append(errs, s.updatePossibleEntry(id, c))
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Service) updatePossibleEntry(id string, c *candidate) error {
+	tokens, now := []*apiv1.AskedToken{c.token}, s.now()
+	if now-c.judgedAt >= judgeInterval.Milliseconds() || now < c.judgedAt {
+		listings, _, err := s.Merchants.Listings(tokens, now)
+		if err != nil {
+			return err
+		}
+		if c.judgedAt, c.code = now, 0; listings.PermitEscrow() {
+			c.code = listings.Code()
+		}
+	}
+	old := s.Inbox.Get(id)
+	if c.code == 0 || s.hasDecidedAbout(tokens) {
+		if err := s.closeEntry(old); err != nil {
+			return err
+		}
+		delete(s.candidates, id) // the next change of the merchant's entry adds it again
+		return nil
+	}
+	if old.GetSinceMs() != 0 {
+		if old.State == inbox.Done { // a person has decided against an escrow
+			delete(s.candidates, id)
+		}
+		return nil
+	}
+	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		e.What, e.Kind, e.Token, e.Code, e.SinceMs = "escrow_possible", risk.KindMerchant.String(), c.token, c.code, now
+		return true
+	})
+}
+
+// hasDecidedAbout reports whether a merchant has an escrow, or a person has ended its last one.
+func (s *Service) hasDecidedAbout(tokens []*apiv1.AskedToken) bool {
+	s.book.mu.Lock()
+	defer s.book.mu.Unlock()
+	var last *escrow.State
+	for _, stored := range s.book.escrows {
+		if state := stored.state; state != nil && state.IsAbout(tokens) && (last == nil || state.Start.AtMs > last.Start.AtMs) {
+			last = state
+		}
+	}
+	return last != nil && (last.End == nil || last.End.Reference == escrow.ByDecision)
+}

@@ -1,0 +1,254 @@
+package escrows
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/wire"
+)
+
+// StartEscrow starts the escrow of one of the institution's merchants, if its listings permit that.
+func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.validateLive()); err != nil {
+		return nil, withStatus(err)
+	}
+	clause := mask.Text(strings.TrimSpace(req.Clause))
+	if clause == "" {
+		return nil, withStatus(bilingual.Errorf("请填写收单协议中允许资金监管的条款", "clause: is missing; name the clause of your contract with the merchant that permits an escrow"))
+	}
+	event, err := s.identify(ctx, req.Merchant, req.ScopesVersion)
+	if err != nil {
+		return nil, err
+	}
+	s.events.Refresh(ctx)
+	err = s.change(func() ([]*escrow.Event, error) {
+		earlier := s.escrowsOf(event.Tokens)
+		if i := slices.IndexFunc(earlier, func(stored *storedEscrow) bool { return stored.state.End == nil }); i >= 0 {
+			event.Escrow = earlier[i].state.Start.Escrow
+			return s.rekey(earlier[i], event)
+		}
+		listings, size, err := s.Merchants.Listings(event.Tokens, s.now())
+		if err != nil {
+			return nil, err
+		}
+		if err := listings.Missing(); err != nil {
+			return nil, withStatus(err)
+		}
+		if len(s.book.escrows) >= maxEscrows {
+			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
+				"merchant: %d escrows are stored, which is the most; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
+		}
+		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, earlier), escrow.Start, clause, listings.Code(), size
+		return []*escrow.Event{event}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.viewEscrow(event.Escrow)
+}
+
+// newID returns the id of a merchant's next escrow. If two colleagues start it at two nodes at once, both get the same
+// id, and so there is one escrow.
+func (s *Service) newID(tokens []*apiv1.AskedToken, earlier []*storedEscrow) string {
+	_, epoch := s.Merchants.Position()
+	token := tokens[max(0, slices.IndexFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch }))]
+	id := ""
+	if len(earlier) > 0 {
+		id = earlier[0].state.Start.Escrow
+	}
+	for {
+		hash := sha256.Sum256(fmt.Appendf(nil, "escrow %q %x %s", s.Institution(), token.Token, id))
+		if id = hex.EncodeToString(hash[:16]); s.book.escrows[id] == nil || s.book.escrows[id].state == nil {
+			return id
+		}
+	}
+}
+
+// escrowsOf returns the escrows of a merchant, the newest first. The book must be locked.
+func (s *Service) escrowsOf(tokens []*apiv1.AskedToken) []*storedEscrow {
+	return slices.DeleteFunc(s.book.list(), func(stored *storedEscrow) bool { return !stored.state.IsAbout(tokens) })
+}
+
+// rekey returns the event that adds new tokens of the merchant to its escrow, if there are any.
+func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Event, error) {
+	state := stored.state
+	if !state.IsAbout(event.Tokens) {
+		if slices.ContainsFunc(event.Tokens, func(t *apiv1.AskedToken) bool { return state.HasEpoch(t.Epoch) }) {
+			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: is not the merchant of this escrow; check its number")
+		}
+		// The old key is closed, so nothing shows that it is the same merchant. A typing error would end the escrow.
+		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
+		if err != nil {
+			return nil, err
+		}
+		if !listings.PermitEscrow() && !listings.AreSuspended() {
+			return nil, bilingual.Errorf("该商户号的名单记录不足以支持资金监管；请核对商户号。如商户号无误，请用 risknet escrow end 结束资金监管",
+				"merchant: the listings of this number do not permit an escrow; check the number, and if it is right, end the escrow (risknet escrow end)")
+		}
+	}
+	if event.Tokens = state.NewTokens(event.Tokens); len(event.Tokens) == 0 && s.Merchants.Code(state.Acquirer) == state.Acquirer {
+		return nil, nil
+	}
+	event.What = escrow.Rekey
+	event.LedgerSize, _ = s.Merchants.Position()
+	return []*escrow.Event{event}, validateEventCount(stored)
+}
+
+func validateEventCount(stored *storedEscrow) error {
+	if len(stored.events) >= maxEscrowEvents {
+		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow was changed %d times, which is the most; end it, and start a new one", maxEscrowEvents)
+	}
+	return nil
+}
+
+// ChangeEscrow records the decision of a person about an escrow.
+func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
+	if err := validateEscrowChange(req); err != nil {
+		return nil, withStatus(err)
+	}
+	event := &escrow.Event{What: req.Change, By: s.Caller(ctx).Name, Words: mask.Text(strings.TrimSpace(req.Words)), UntilMs: req.UntilMs}
+	if req.Change == escrow.Rekey {
+		var err error
+		if event, err = s.identify(ctx, req.Merchant, req.ScopesVersion); err != nil {
+			return nil, err
+		}
+	}
+	event.Escrow = req.Id
+	s.refresh(ctx)
+	if err := s.followEscrow(req.Id); err != nil {
+		return nil, err
+	}
+	if err := s.change(func() ([]*escrow.Event, error) { return s.decide(event, req.Orders) }); err != nil {
+		return nil, err
+	}
+	return s.viewEscrow(req.Id)
+}
+
+func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
+	isAboutOrders := req.Change == escrow.Pay || req.Change == escrow.Return
+	switch {
+	case !isAboutOrders && !slices.Contains([]string{escrow.Keep, escrow.End, escrow.Rekey}, req.Change):
+		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q must be pay, return, keep, end or rekey", req.Change)
+	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
+		return bilingual.Errorf("请填写作出决定的理由", "words: is missing; give the reason for the decision")
+	case req.Change != escrow.Keep && req.UntilMs != 0:
+		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: is only for keep; leave it out")
+	case len(req.Orders) > 0 && !isAboutOrders:
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: are only for pay and return; %s is about the whole escrow", req.Change))
+	case len(req.Orders) > 0:
+		if err := validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("words", req.Words))
+}
+
+// decide returns the events for a person's decision. The book must be locked.
+func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event, error) {
+	stored, err := s.book.findEscrow(event.Escrow)
+	if err != nil {
+		return nil, err
+	}
+	state := stored.state
+	switch event.What {
+	case escrow.End:
+		if state.End != nil {
+			return nil, nil
+		}
+		event.Reference = escrow.ByDecision
+		return []*escrow.Event{event}, nil
+	case escrow.Rekey:
+		if err := state.ValidateNotEnded(); err != nil {
+			return nil, err
+		}
+		return s.rekey(stored, event)
+	case escrow.Keep:
+		if state.End == nil && state.DecideBy == event.UntilMs && state.Words == event.Words {
+			return nil, nil
+		}
+		return []*escrow.Event{event}, cmp.Or(state.ValidateDecision(s.now()), escrow.ValidateUntil(event.UntilMs, s.now()), validateEventCount(stored))
+	}
+	if err := state.ValidateDecision(s.now()); err != nil {
+		return nil, err
+	}
+	if len(orders) == 0 {
+		orders = slices.DeleteFunc(slices.Collect(maps.Keys(stored.orders)), func(number string) bool { return stored.orders[number].State != escrow.Kept })
+	}
+	if i := slices.IndexFunc(orders, func(number string) bool { return stored.orders[number] == nil }); i >= 0 {
+		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在该资金监管中", "orders: %s is not in this escrow; see risknet escrow orders", orders[i]))
+	}
+	return s.admitAll(event, orders)
+}
+
+// ListEscrows returns escrows with their sums.
+func (s *Service) ListEscrows(ctx context.Context, req *apiv1.ListEscrowsRequest) (*apiv1.ListEscrowsResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, withStatus(err)
+	}
+	var tokens []*apiv1.AskedToken
+	if req.Merchant != nil {
+		var err error
+		if tokens, _, err = s.Merchants.Identify(ctx, req.Merchant, req.ScopesVersion); err != nil {
+			return nil, err
+		}
+	}
+	s.refresh(ctx)
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	response := &apiv1.ListEscrowsResponse{}
+	for _, stored := range s.book.list() {
+		if (req.Id == "" || req.Id == stored.state.Start.Escrow) && (req.Merchant == nil || stored.state.IsAbout(tokens)) {
+			response.Escrows = append(response.Escrows, s.view(stored))
+		}
+	}
+	return response, nil
+}
+
+// view returns an escrow as callers see it. The book must be locked.
+func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
+	v := stored.currentView()
+	if s.needsMerchant(stored.state) {
+		v = proto.CloneOf(v)
+		v.NeedsMerchant = true
+	}
+	return v
+}
+
+func (s *Service) viewEscrow(id string) (*apiv1.Escrow, error) {
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	stored, err := s.book.findEscrow(id)
+	if err != nil {
+		return nil, err
+	}
+	return s.view(stored), nil
+}
+
+// GetEscrowNotice returns the text for the merchant.
+func (s *Service) GetEscrowNotice(ctx context.Context, req *apiv1.GetEscrowNoticeRequest) (*apiv1.EscrowNotice, error) {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("contact", req.Contact)); err != nil {
+		return nil, withStatus(err)
+	}
+	if req.Language != "" && req.Language != "en" && req.Language != "zh" {
+		return nil, withStatus(bilingual.Errorf("语言 %.20q 有误，只能是 zh 或 en", "language: %.20q must be zh or en", req.Language))
+	}
+	s.refresh(ctx)
+	v, err := s.viewEscrow(req.Id)
+	if err != nil {
+		return nil, err
+	}
+	return &apiv1.EscrowNotice{Text: escrow.Notice(v, s.Institution(), req.Contact, s.Now(), req.Language == "zh")}, nil
+}

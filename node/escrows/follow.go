@@ -1,0 +1,141 @@
+package escrows
+
+import (
+	"errors"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/risknet/risknet/escrow"
+)
+
+// states returns the states of all escrows.
+func (s *Service) states() (list []*escrow.State) {
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	for _, stored := range s.book.list() {
+		list = append(list, stored.state)
+	}
+	return list
+}
+
+// followListings suspends, resumes and ends escrows as their listings change. Each node does that by itself.
+func (s *Service) followListings() error {
+	var errs []error
+	for _, state := range s.states() {
+		errs = append(errs, s.follow(state))
+	}
+	return errors.Join(errs...)
+}
+
+// followEscrow does the same for one escrow, so that a call does not act on an escrow whose listing has just ended.
+func (s *Service) followEscrow(id string) error {
+	s.book.lock()
+	stored, err := s.book.findEscrow(id)
+	if err != nil {
+		s.book.mu.Unlock()
+		return err
+	}
+	state := stored.state
+	s.book.mu.Unlock()
+	if s.Ready() != nil {
+		return nil
+	}
+	return s.follow(state)
+}
+
+func (s *Service) follow(state *escrow.State) error {
+	if state.End != nil {
+		return nil
+	}
+	event, err := s.eventFromListings(state)
+	if err != nil || event == nil {
+		return err
+	}
+	return s.change(func() ([]*escrow.Event, error) {
+		if stored := s.book.escrows[event.Escrow]; stored == nil || stored.state != state { // it has changed meanwhile
+			return nil, nil
+		}
+		return []*escrow.Event{event}, nil
+	})
+}
+
+// eventFromListings returns the event that the merchant's listings demand, or nil.
+func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
+	listings, size, err := s.Merchants.Listings(state.Tokens, s.now())
+	if err != nil || size < state.LedgerSize {
+		return nil, err
+	}
+	event := &escrow.Event{Escrow: state.Start.Escrow, What: escrow.End, LedgerSize: size}
+	switch isSuspended := state.SuspendedUntil != 0; {
+	case listings.PermitEscrow():
+		if event.What = escrow.Resume; !isSuspended {
+			return nil, nil
+		}
+	case listings.AreSuspended() && !isSuspended:
+		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
+	case s.needsMerchant(state):
+		// A reporter moves its listing to a new token by withdrawing it under the old one. The inbox asks for the
+		// merchant, and this is decided when the new token is known.
+		return nil, nil
+	case listings.AreSuspended():
+		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
+			return nil, nil
+		}
+	default:
+		event.Reference = listings.EndReason(state.Start.AtMs)
+	}
+	return event, nil
+}
+
+// saveHoldEvents stores that money of orders went back to their buyers under holds.
+func (s *Service) saveHoldEvents() error {
+	return s.change(func() (events []*escrow.Event, err error) {
+		for number := range s.book.unsaved {
+			for _, e := range s.book.order(number).Unsaved {
+				events = append(events, proto.CloneOf(e))
+			}
+		}
+		return events, nil
+	})
+}
+
+// removeExpired deletes the escrows that have ended, have no open money, and have not changed for
+// [escrow.Retention].
+func (s *Service) removeExpired() error {
+	if ids := s.expiredRecords(); len(ids) > 0 {
+		return s.events.Remove(ids...)
+	}
+	return nil
+}
+
+func (s *Service) expiredRecords() (ids []string) {
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	isExpired, before := map[string]bool{}, s.now()-escrow.Retention.Milliseconds()
+	for id, stored := range s.book.escrows {
+		if stored.lastAt > before || stored.state != nil && stored.state.End == nil {
+			continue
+		}
+		isExpired[id] = true
+		for _, o := range stored.orders {
+			// Without a state, a crash has interrupted the deletion.
+			isExpired[id] = isExpired[id] && (o.Open == 0 || stored.state == nil)
+		}
+		if !isExpired[id] {
+			delete(isExpired, id)
+		}
+	}
+	if len(isExpired) == 0 {
+		return nil
+	}
+	// The events about whole escrows come first. If a crash interrupts the deletion, no order becomes due again.
+	var orderIDs []string
+	for id, e := range s.book.byRecord {
+		if isExpired[e.Escrow] && e.Order == "" {
+			ids = append(ids, id)
+		} else if isExpired[e.Escrow] {
+			orderIDs = append(orderIDs, id)
+		}
+	}
+	return append(ids, orderIDs...)
+}

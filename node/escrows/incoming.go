@@ -1,0 +1,121 @@
+package escrows
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/risk"
+)
+
+// maxSignedBytes is the maximum size of a confirmation with its signature.
+const maxSignedBytes = 2 << 10
+
+// isOrderOf reports whether a customer of an institution has paid an order, which may be nil.
+func isOrderOf(o *escrow.Order, institution string) bool {
+	return o != nil && o.PaidBy == institution && o.PaidBy != escrow.OtherInstitution
+}
+
+// FindCustomerOrders returns the open orders that customers of the calling node's institution have paid.
+func (s *Service) FindCustomerOrders(ctx context.Context, req *apiv1.ListCustomerOrdersRequest) (*apiv1.ListCustomerOrdersResponse, error) {
+	return s.customerOrders(ctx, s.Caller(ctx).Institution, req.After), nil
+}
+
+// customerOrders leaves out everything that the buyer's institution does not need, such as the escrow of an order.
+func (s *Service) customerOrders(ctx context.Context, institution, after string) *apiv1.ListCustomerOrdersResponse {
+	s.events.Refresh(ctx)
+	s.book.lock()
+	list := s.book.ordersAfter(0, func(o *escrow.Order) bool { return isOrderOf(o, institution) && o.Open > 0 && o.Order > after })
+	s.book.mu.Unlock()
+	slices.SortFunc(list, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
+	response := &apiv1.ListCustomerOrdersResponse{More: len(list) > maxPerAnswer}
+	for _, o := range list[:min(len(list), maxPerAnswer)] {
+		response.Orders = append(response.Orders, &apiv1.EscrowOrder{Order: o.Order, PaidBy: o.PaidBy, Amount: o.Amount, Currency: o.Currency, Open: o.Open, State: o.State})
+	}
+	return response
+}
+
+// SendConfirmations stores the confirmations of deliveries that a node of a buyer's institution has signed.
+func (s *Service) SendConfirmations(ctx context.Context, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
+	return s.acceptConfirmations(ctx, s.Caller(ctx).Institution, req)
+}
+
+// acceptConfirmations answers in the same way for an order that does not exist and for an order of another
+// institution's customer. So nobody learns of such an order.
+func (s *Service) acceptConfirmations(ctx context.Context, from string, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
+	numbers, err := s.verifyConfirmations(from, req.Confirmations)
+	if err != nil {
+		return nil, err
+	}
+	s.events.Refresh(ctx)
+	response := &apiv1.SendConfirmationsResponse{}
+	err = s.change(func() (events []*escrow.Event, err error) {
+		for i, number := range numbers {
+			o, state := s.book.order(number), escrow.UnknownOrder
+			if isOrderOf(o, from) {
+				e := &escrow.Event{Escrow: o.Escrow, Order: number, What: escrow.Confirmed, By: from, Confirmation: req.Confirmations[i]}
+				isNew, err := o.Admit(e)
+				if state = escrow.Accepted; err != nil {
+					state = escrow.TooLate
+				} else if isNew {
+					events = append(events, e)
+				}
+			}
+			response.States = append(response.States, state)
+		}
+		return events, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return response, nil
+}
+
+// verifyConfirmations refuses confirmations unless a node of the calling institution has signed each for this one. It
+// returns the numbers of their orders.
+func (s *Service) verifyConfirmations(from string, list []*apiv1.SignedConfirmation) (numbers []string, err error) {
+	if len(list) > escrow.MaxConfirmationsPerCall {
+		return nil, status.Errorf(codes.InvalidArgument, "confirmations: %d are given; at most %d are allowed at a time", len(list), escrow.MaxConfirmationsPerCall)
+	}
+	keys, err := s.keysOf(from)
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	for i, signed := range list {
+		c := &apiv1.DeliveryConfirmation{}
+		if signed.SizeVT() > maxSignedBytes || c.UnmarshalVT(signed.GetMessage()) != nil || c.From != from || c.Partner != s.Institution() {
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be a confirmation of %s for %s", i, from, s.Institution())
+		}
+		if key := keys[signed.Node]; key == nil || ledger.VerifyMessage(signed.Signature, signedHash(signed.Message), key) != nil {
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be signed by a node of %s", i, from)
+		}
+		numbers = append(numbers, c.Order)
+	}
+	return numbers, validateOrderNumbers(numbers, escrow.MaxConfirmationsPerCall)
+}
+
+// keysOf returns the log keys of an institution's nodes, by the id of the node.
+func (s *Service) keysOf(institution string) (map[string]ledger.Verifier, error) {
+	origin, err := s.Origin()
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := s.Nodes()
+	if err != nil {
+		return nil, err
+	}
+	keys := map[string]ledger.Verifier{}
+	for _, record := range slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Institution != institution }) {
+		if keys[record.Node.String()], err = ledger.NewVerifier(origin, record.LogKey.Bytes[:]); err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}

@@ -1,0 +1,158 @@
+package escrows
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// Merchants has what the network knows about merchants. [Network] implements it.
+type Merchants interface {
+	// Identify returns the tokens of the merchant that a caller names, and the code of its acquirer as written.
+	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
+	// Listings returns the listings of tokens, and the size of the ledger from which they follow.
+	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
+	// Position returns the size of the ledger, and the number of the token key with which new listings are made.
+	Position() (ledgerSize uint64, newestEpoch uint32)
+	// Code returns the code under which the merchants of an acquirer are listed now.
+	Code(acquirer string) string
+}
+
+// Checks validates the subjects of a request as a check does. [serving.Service] implements it.
+type Checks interface {
+	Bears(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
+}
+
+// Network finds merchants in the replicated state of a node.
+type Network struct {
+	Env     *env.Env
+	Store   *store.Store
+	Checker *check.Checker
+	Keys    *serving.Keys
+	Checks  Checks
+}
+
+// maxTokens limits the tokens of a merchant in a request. It has one for each token key and each name of its acquirer.
+const maxTokens = 128
+
+func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
+	if merchant.GetKind() != risk.KindMerchant.String() || merchant.Unread != "" || merchant.Value == "" && len(merchant.Tokens) == 0 || len(merchant.Tokens) > maxTokens || len(merchant.Acquirer) > risk.MaxInstitutionNameBytes {
+		return nil, "", status.Error(codes.InvalidArgument, `merchant: must be one merchant, such as {"kind": "merchant", "value": "0102/4711"}`)
+	}
+	if _, _, err := n.Checks.Bears(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{merchant}, ScopesVersion: scopesVersion}, n.Env.Caller(ctx)); err != nil {
+		return nil, "", err
+	}
+	if merchant.Value != "" {
+		return n.tokensOf(merchant.Value)
+	}
+	for _, t := range merchant.Tokens {
+		if len(t.Token) != len(risk.Token{}) || t.Kind != "" && t.Kind != merchant.Kind {
+			return nil, "", status.Error(codes.InvalidArgument, "merchant.tokens: each must be a token of a merchant, with 16 bytes")
+		}
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: t.Epoch, Token: t.Token})
+	}
+	return tokens, merchant.Acquirer, nil
+}
+
+// tokensOf makes the tokens of a raw identifier, with all token keys of the node.
+func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer string, err error) {
+	asked, err := n.Keys.Itself(risk.KindMerchant, value)
+	if err == nil {
+		acquirer, err = serving.AcquirerOf(value)
+	}
+	if err != nil {
+		return nil, "", status.Errorf(codes.InvalidArgument, "merchant.value: %v", err)
+	}
+	for _, a := range asked {
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	}
+	return tokens, acquirer, nil
+}
+
+func (n *Network) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
+	view, reader, openEpochs := n.Checker.Load(), n.Store.Reader(), n.openEpochs()
+	listings, isRead := &escrow.Listings{Policy: view.Policy(), Now: max(now, view.Time)}, map[risk.Token]bool{}
+	for _, t := range tokens {
+		if len(t.Token) != len(risk.Token{}) || !slices.Contains(openEpochs, risk.Epoch(t.Epoch)) || isRead[risk.Token(t.Token)] {
+			continue // checks do not find the listings of a closed epoch either
+		}
+		asked := risk.Asked{Kind: risk.KindMerchant, Epoch: risk.Epoch(t.Epoch), Token: risk.Token(t.Token)}
+		list, _, err := reader.StandingAt(view.Version, asked.Kind, asked.Token, listings.Now)
+		if err != nil {
+			return nil, 0, env.InternalError(err)
+		}
+		for i := range list {
+			listings.All = append(listings.All, &list[i])
+		}
+		isRead[asked.Token], listings.IsProtected = true, listings.IsProtected || view.Protects(asked, listings.Now)
+	}
+	return listings, view.Head.Size, nil
+}
+
+func (n *Network) openEpochs() []risk.Epoch {
+	if keys := n.Keys.Current(); keys != nil && keys.Ring != nil {
+		return keys.Ring.Epochs()
+	}
+	return nil
+}
+
+func (n *Network) Position() (ledgerSize uint64, newestEpoch uint32) {
+	if epochs := n.openEpochs(); len(epochs) > 0 {
+		newestEpoch = uint32(epochs[0])
+	}
+	return n.Checker.Load().Head.Size, newestEpoch
+}
+
+func (n *Network) Code(acquirer string) string {
+	if acquirer == "" {
+		return ""
+	}
+	written, err := serving.AcquirerOf(acquirer + "/1") // the normal form
+	if err != nil {
+		return acquirer
+	}
+	code, _ := n.Keys.Permits.Acquirer(written)
+	return cmp.Or(code, written)
+}
+
+// identify returns an event with the tokens of one of the institution's own merchants. The directory of institution
+// codes does not say who runs a node. So a merchant is known to be another acquirer's only if its code is the name of
+// another institution, or stands beside that name in the directory.
+func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
+	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
+	if err != nil {
+		return nil, err
+	}
+	names, err := s.institutions()
+	if err != nil {
+		return nil, err
+	}
+	code := s.Merchants.Code(acquirer)
+	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.Code(name) == code }); i >= 0 && code != s.Merchants.Code(s.Institution()) {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("该商户属于收单机构 %[1]s；只能对本机构的商户启动资金监管。本机构客户的订单可以请求止付（risknet hold ask）",
+			"merchant: is a merchant of %s; an escrow is only for your own merchants. For orders of your customers, ask for holds (risknet hold ask)", names[i]))
+	}
+	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
+}
+
+// needsMerchant reports whether new listings of an escrow's merchant get a token that the escrow does not know. That
+// happens with a new token key, and with a new first code of the acquirer. The node cannot make that token, because it
+// does not store the merchant's identifier.
+func (s *Service) needsMerchant(state *escrow.State) bool {
+	_, epoch := s.Merchants.Position()
+	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.Code(state.Acquirer) != state.Acquirer)
+}

@@ -1,0 +1,205 @@
+package escrows
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+)
+
+// AddEscrowOrders adds orders to an escrow: all of them, or none if one is refused.
+func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
+	events, err := s.readNewOrders(ctx, req)
+	if err != nil {
+		return nil, withStatus(err)
+	}
+	s.events.Refresh(ctx)
+	if err := s.followEscrow(req.Id); err != nil {
+		return nil, err
+	}
+	response := &apiv1.AddEscrowOrdersResponse{}
+	err = s.change(func() ([]*escrow.Event, error) {
+		added, err := s.admitNewOrders(req.Id, events)
+		if response.Added, response.Known = uint32(len(added)), uint32(len(events)-len(added)); req.DryRun {
+			return nil, err
+		}
+		return added, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return response, nil
+}
+
+// readNewOrders validates the form of new orders, and returns their events.
+func (s *Service) readNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (events []*escrow.Event, err error) {
+	numbers := make([]string, len(req.Orders))
+	for i, o := range req.Orders {
+		numbers[i] = o.GetOrder()
+	}
+	if err := cmp.Or(wire.KnownFieldsOnly(req), validateOrderNumbers(numbers, escrow.MaxOrdersPerCall)); err != nil {
+		return nil, err
+	}
+	names, err := s.institutions()
+	if err != nil {
+		return nil, err
+	}
+	accepted, by := append([]string{escrow.OtherInstitution}, names...), s.Caller(ctx).Name
+	for _, o := range req.Orders {
+		if err := cmp.Or(wire.KnownFieldsOnly(o), escrow.ValidateNewOrder(o)); err != nil {
+			return nil, err
+		}
+		paidBy := findName(accepted, o.PaidBy)
+		if paidBy == "" { // after a typing error, the buyer's institution could never confirm the delivery
+			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
+				"paid_by: order %s names %.40q, which has no node in this network; write other, or one of %s", o.Order, o.PaidBy, listNames(names))
+		}
+		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: by, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
+	}
+	return events, nil
+}
+
+// admitNewOrders returns the events of the orders that the escrow does not have yet. The book must be locked.
+func (s *Service) admitNewOrders(id string, events []*escrow.Event) (added []*escrow.Event, err error) {
+	stored, err := s.book.findEscrow(id)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range events {
+		switch known := s.book.order(e.Order); {
+		case known == nil:
+			added = append(added, e)
+		case known.Escrow != id:
+			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is in the escrow %s already; leave it out", e.Order, known.Escrow)
+		case known.Amount != e.Amount || known.Currency != e.Currency || known.PaidBy != e.PaidBy:
+			return nil, bilingual.Errorf("订单 %s 此前登记为 %s，付款机构为 %s；如有误，请先删除（risknet escrow remove）",
+				"orders: %s was added with %s, paid by a customer of %s; if that was wrong, remove it first (risknet escrow remove)", e.Order, partner.Amount(known.Amount, known.Currency), known.PaidBy)
+		}
+	}
+	switch {
+	case len(added) == 0:
+		return nil, nil
+	case len(s.book.orders)+len(added) > maxOrders:
+		return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 笔订单，最多 %d 笔；资金监管结束 %d 天后其订单将被删除",
+			"orders: %d are stored, and at most %d can be; the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
+	}
+	return added, stored.state.ValidateTakesOrders()
+}
+
+// ChangeEscrowOrders records what has happened to orders: to all of them, or to none if one is refused.
+func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
+	req.Reference = strings.TrimSpace(req.Reference)
+	if err := cmp.Or(wire.KnownFieldsOnly(req), validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall), escrow.ValidateChange(req)); err != nil {
+		return nil, withStatus(err)
+	}
+	event := &escrow.Event{What: req.Change, By: s.Caller(ctx).Name, Reference: req.Reference, Amount: req.Amount}
+	// A single number is not masked, because two refunds could then get the same reference.
+	if req.Change == escrow.Remove || strings.ContainsFunc(req.Reference, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		event.Reference = mask.Text(req.Reference)
+	} else if isPersonal(req.Reference) {
+		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: looks like a phone number or other personal data, which is not stored; give the number of the delivery or refund"))
+	}
+	s.refresh(ctx)
+	if err := s.change(func() ([]*escrow.Event, error) { return s.admitAll(event, req.Orders) }); err != nil {
+		return nil, err
+	}
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	response := &apiv1.ListEscrowOrdersResponse{}
+	for _, number := range req.Orders {
+		if o := s.book.order(number); o != nil { // unless it was removed
+			response.Orders = append(response.Orders, o.EscrowOrder)
+		}
+	}
+	return response, nil
+}
+
+// admitAll returns a copy of an event for each order that it changes. The book must be locked.
+func (s *Service) admitAll(event *escrow.Event, numbers []string) (events []*escrow.Event, err error) {
+	for _, number := range numbers {
+		o := s.book.order(number)
+		if o == nil && event.What == escrow.Remove && s.book.orders[number] != nil {
+			continue // it was removed before
+		}
+		if o == nil {
+			return nil, unknownOrderError(number)
+		}
+		e := proto.CloneOf(event)
+		e.Escrow, e.Order = o.Escrow, number
+		isNew, err := o.Admit(e)
+		if err != nil {
+			return nil, err
+		}
+		if isNew {
+			events = append(events, e)
+		}
+	}
+	return events, nil
+}
+
+// ListEscrowOrders returns the orders that have changed after a cursor. If there are none, it can wait for one.
+func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, withStatus(err)
+	}
+	s.refresh(ctx)
+	timeout := time.NewTimer(min(time.Duration(req.WaitMs)*time.Millisecond, maxWait))
+	defer timeout.Stop()
+	for {
+		response, changed, err := s.listOrders(req)
+		if err != nil || len(response.Orders) > 0 || req.WaitMs == 0 {
+			return response, err
+		}
+		select {
+		case <-changed:
+		case <-timeout.C:
+			return response, nil
+		case <-ctx.Done():
+			return nil, status.FromContextError(ctx.Err()).Err()
+		case <-s.Closing:
+			return nil, status.Error(codes.Unavailable, "this node is closing; continue after the last cursor")
+		}
+	}
+}
+
+func (s *Service) listOrders(req *apiv1.ListEscrowOrdersRequest) (response *apiv1.ListEscrowOrdersResponse, changed <-chan struct{}, err error) {
+	s.book.lock()
+	defer s.book.mu.Unlock()
+	if _, err := s.book.findEscrow(req.Id); err != nil && req.Id != "" {
+		return nil, nil, err
+	}
+	list := s.book.ordersAfter(req.After, func(o *escrow.Order) bool {
+		return (req.Id == "" || o.Escrow == req.Id) && (req.Order == "" || o.Order == req.Order) && (!req.ToDo || o.ToDo != "")
+	})
+	limit := int(cmp.Or(min(req.Limit, maxPerAnswer), maxPerAnswer))
+	return &apiv1.ListEscrowOrdersResponse{Orders: list[:min(len(list), limit)], More: len(list) > limit}, s.book.changed, nil
+}
+
+// WatchEscrowOrders sends the orders that have changed after a cursor, and then each change.
+func (s *Service) WatchEscrowOrders(req *apiv1.ListEscrowOrdersRequest, stream grpc.ServerStreamingServer[apiv1.EscrowOrder]) error {
+	req.WaitMs = uint32(maxWait.Milliseconds())
+	for {
+		response, err := s.ListEscrowOrders(stream.Context(), req)
+		if err != nil {
+			return err
+		}
+		for _, o := range response.Orders {
+			if err := stream.Send(o); err != nil {
+				return err
+			}
+			req.After = o.Cursor
+		}
+	}
+}

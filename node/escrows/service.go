@@ -1,0 +1,258 @@
+// Package escrows keeps the escrows of an acquirer at all of its nodes. In an escrow, the acquirer pays an order of its
+// own merchant out only after its delivery. Package escrow has the rules.
+//
+// Each event is a record of package shared that never changes. So a change at one node cannot replace a change at
+// another node, as it would if an order were one record.
+//
+//   - service.go: opens the records, and saves events
+//   - book.go: the escrows and orders in memory
+//   - merchants.go: the tokens and listings of a merchant
+//   - escrows.go, orders.go: the calls for people and the settlement system of the acquirer
+//   - follow.go: suspends and ends escrows with their listings, and deletes old ones
+//   - entries.go: the entries of the inbox
+//   - confirmations.go: at the buyer's institution, confirms deliveries and sends the confirmations
+//   - incoming.go: at the acquirer, answers the nodes of buyers' institutions
+package escrows
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// maxEscrows and maxOrders limit what an institution stores, including ended escrows and their orders.
+	maxEscrows = 2_000
+	maxOrders  = 100_000
+	// maxEscrowEvents limits how often people can change one escrow. It can always be ended.
+	maxEscrowEvents = 200
+	// maxConfirmations limits the confirmations of deliveries that a buyer's institution stores.
+	maxConfirmations = 100_000
+
+	maxPerAnswer = 1_000
+	maxWait      = 30 * time.Second
+	tickInterval = time.Second
+	callTimeout  = 5 * time.Second
+)
+
+// Inbox has the entries that people of the institution read.
+type Inbox interface {
+	Get(id string) *apiv1.InboxEntry
+	// Put adds or changes an entry. change returns true if a person has to act.
+	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
+	After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool)
+}
+
+// Holds has the holds that partners have asked for. Package partners implements it.
+type Holds interface {
+	ReceivedHolds(order string) []*apiv1.Hold
+	OrdersWithChangedHolds(after uint64) (orders []string, next uint64)
+	RefreshHolds(context.Context)
+}
+
+// Dependencies has the other parts of the node that a [Service] uses.
+type Dependencies struct {
+	Merchants Merchants
+	Inbox     Inbox
+	Holds     Holds
+	// Origin returns the name of the network's ledger. Signer signs under it with the node's log key.
+	Origin func() (string, error)
+	Signer func(origin string) (ledger.Signer, error)
+	// IsLive reports whether the hub has made the institution live, and it has not left.
+	IsLive func() bool
+	// Ready returns an error if the node's data or its clock may be wrong.
+	Ready func() error
+}
+
+// Service keeps escrows, and answers calls about them.
+type Service struct {
+	apiv1.UnimplementedEscrowsServer
+	apiv1.UnimplementedEscrowNodesServer
+	*env.Env
+	Dependencies
+
+	events *shared.Set
+	book   *book
+
+	confirmations *shared.Set
+	waiting       sync.Map // ids of the confirmations that no acquirer has answered
+	sending       sync.Map // names of the acquirers to which Run is sending
+
+	// Only Run uses the following fields.
+	inboxCursor uint64
+	// candidates has the tokens of watched merchants that are listed, by the id of their entry escrow_possible.
+	candidates map[string]*candidate
+}
+
+// Open reads the escrows and confirmations in the node's data directory.
+func Open(e *env.Env, records *shared.Store, parts Dependencies) (s *Service, err error) {
+	s = &Service{Env: e, Dependencies: parts, book: newBook(parts.Holds), candidates: map[string]*candidate{}}
+	// maxOrders and the limits of package escrow are the real limits, because a payment must never be refused for space.
+	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, RemovedRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
+		return nil, err
+	}
+	s.book.applyRecords(slices.Collect(s.events.All()))
+	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, RemovedRetention: escrow.Retention, OnChange: s.recordWaiting}); err != nil {
+		return nil, err
+	}
+	s.recordWaiting(slices.Collect(s.confirmations.All()))
+	return s, nil
+}
+
+// Run follows listings and holds, fills the inbox and sends confirmations, until the context ends.
+func (s *Service) Run(ctx context.Context) error {
+	var senders sync.WaitGroup
+	defer senders.Wait()
+	for lastError := ""; ctx.Err() == nil; env.Pause(ctx, tickInterval) {
+		s.sendWaiting(ctx, &senders)
+		err := s.tick()
+		if err == nil {
+			lastError = ""
+		} else if ctx.Err() == nil && err.Error() != lastError {
+			lastError = err.Error()
+			s.Log.Warn("cannot update escrows now; the node tries again every second", "error", err)
+		}
+	}
+	return nil
+}
+
+func (s *Service) tick() error {
+	s.book.update()
+	if s.Ready() != nil { // old listings or a wrong clock must not end an escrow
+		return nil
+	}
+	return errors.Join(s.followListings(), s.saveHoldEvents(), s.removeExpired(), s.updateEntries(), s.updatePossibleEntries())
+}
+
+func (s *Service) now() int64 { return s.Now().UnixMilli() }
+
+// refresh copies the changes of colleagues from the institution's other nodes.
+func (s *Service) refresh(ctx context.Context) {
+	var copies sync.WaitGroup
+	copies.Go(func() { s.Holds.RefreshHolds(ctx) })
+	s.events.Refresh(ctx)
+	copies.Wait()
+}
+
+// change saves the events that decide returns, and sets their time. No other change happens meanwhile at this node.
+// The book is locked and up to date while decide runs.
+func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
+	return s.events.Change(func() (records []shared.Record, err error) {
+		s.book.lock()
+		defer s.book.mu.Unlock()
+		events, err := decide()
+		if err != nil {
+			return nil, withStatus(err)
+		}
+		now := s.now()
+		for _, e := range events {
+			e.AtMs = max(now, s.book.lastAt(e)+1) // another node's clock may be ahead
+			data, err := e.MarshalVT()
+			if err != nil {
+				return nil, env.InternalError(err)
+			}
+			hash := sha256.Sum256(data)
+			records = append(records, shared.Record{ID: hex.EncodeToString(hash[:16]), Value: string(data)})
+		}
+		return records, nil
+	})
+}
+
+// withStatus adds a status code to an error that has none. An error about the field id or orders is about their
+// state, and not about the form of the request.
+func withStatus(err error) error {
+	if _, hasStatus := status.FromError(err); hasStatus {
+		return err
+	}
+	if strings.HasPrefix(err.Error(), "id: ") || strings.HasPrefix(err.Error(), "orders: ") {
+		return wire.Refuse(codes.FailedPrecondition, err)
+	}
+	return wire.Refuse(codes.InvalidArgument, err)
+}
+
+func (s *Service) validateLive() error {
+	if !s.IsLive() {
+		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线或已退出网络，不能启动资金监管或确认送达",
+			"your institution is not live, or has left the network, so it can neither start an escrow nor confirm a delivery; ask the hub"))
+	}
+	return nil
+}
+
+// institutions returns the names of all institutions that have a node, including this one.
+func (s *Service) institutions() ([]string, error) {
+	nodes, err := s.Nodes()
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	names := []string{s.Institution()}
+	for _, record := range nodes {
+		names = append(names, record.Institution)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// findName returns the name of a list that a person has written in any letter case, or an empty string.
+func findName(names []string, written string) string {
+	if slices.Contains(names, written) {
+		return written
+	}
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, strings.TrimSpace(written)) }); i >= 0 {
+		return names[i]
+	}
+	return ""
+}
+
+func listNames(names []string) string { return strings.Join(names[:min(len(names), 20)], ", ") }
+
+// isPersonal reports whether a whole text is a phone number, an e-mail address or the number of a person. Card and
+// account numbers are not, because many order numbers look like them.
+func isPersonal(text string) bool {
+	found := mask.Find(text)
+	return len(found) == 1 && found[0].From == 0 && found[0].To == len(text) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind)
+}
+
+// validateOrderNumbers refuses too many orders, an order that is named twice, and texts that are no order numbers.
+func validateOrderNumbers(orders []string, most int) error {
+	if len(orders) == 0 || len(orders) > most {
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: %d are given; give from 1 to %d at a time", len(orders), most))
+	}
+	isSeen := make(map[string]bool, len(orders))
+	for _, order := range orders {
+		var err error
+		switch {
+		case serving.IsMissingTransactionID(order):
+			err = bilingual.Errorf("请填写订单号", "order: is missing; give the number of the order")
+		case isPersonal(order):
+			err = bilingual.Errorf("订单号看起来是个人信息，不能保存，请填写订单号", "order: looks like a phone number or other personal data, which is not stored; give the number of the order")
+		case isSeen[order]:
+			err = bilingual.Errorf("订单 %s 重复", "order: %s is named twice; name it once", order)
+		default:
+			err = partner.ValidateOrderNumber(order)
+		}
+		if isSeen[order] = true; err != nil {
+			return wire.Refuse(codes.InvalidArgument, err)
+		}
+	}
+	return nil
+}

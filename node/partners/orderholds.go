@@ -1,0 +1,37 @@
+package partners
+
+import (
+	"context"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/partner"
+)
+
+// Escrows use the following methods, because an order in an escrow can also be under a hold.
+
+func (s *Service) isReceivedHold(first *apiv1.PartnerMessage) bool {
+	return first.What == partner.Ask && first.To == s.Institution()
+}
+
+// ReceivedHolds returns the holds that partners have asked for on an order.
+func (s *Service) ReceivedHolds(order string) (list []*apiv1.Hold) {
+	for _, t := range s.box.ThreadsOfOrder(order, s.Institution(), s.isReceivedHold) {
+		list = append(list, s.viewHold(t))
+	}
+	return list
+}
+
+// OrdersWithChangedHolds returns the orders whose received holds have changed after a position, and the position for
+// the next call.
+func (s *Service) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
+	if next = s.box.Last(); next == after {
+		return nil, next
+	}
+	for _, t := range s.box.Behind(after, s.Institution(), s.isReceivedHold) {
+		orders = append(orders, t.Messages[0].Orders[0])
+	}
+	return orders, next
+}
+
+// RefreshHolds copies new messages from the institution's other nodes.
+func (s *Service) RefreshHolds(ctx context.Context) { s.copySiblings(ctx) }
