@@ -50,6 +50,7 @@ type entryTopic struct {
 
 var (
 	holdTopic      = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
+	escrowTopic    = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
 	warningTopic   = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
 	lookBackTopic  = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back what your system has not settled yet", "尚未结算的交易请暂缓结算"}}
 	objectionTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
@@ -81,6 +82,12 @@ var entryKinds = []entryKind{
 	{"payments_passed", lookBackTopic, phrase{"%d payments passed before the payee was listed", "收款方被列入名单前已通过 %d 笔交易"}, phrase{"%d payees were listed after payments had passed", "%d 个收款方在交易通过后被列入名单"}, lookButton, within3Hours, false, true},
 	{"warning_received", warningTopic, phrase{"A partner warns of %d orders", "合作机构提示风险订单 %d 笔"}, phrase{"%d warnings of partners wait for an answer", "%d 份合作机构风险通知待答复"}, answerButton, within12Hours, true, false},
 	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that its customers have not paid", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that their customers have not paid", "%d 家合作机构请求止付的订单并非其客户支付"}, lookButton, within12Hours, false, false},
+	{"escrow_possible", escrowTopic, phrase{"You can keep a reported merchant's money until delivery", "可对一个被报送的商户启动资金监管"}, phrase{"You can keep the money of %d merchants until delivery", "可对 %d 个被报送的商户启动资金监管"}, decideButton, within3Hours, false, true},
+	{"escrow_decide", escrowTopic, phrase{"Decide about %d orders in an escrow", "%d 笔监管订单待决定"}, phrase{"%d escrows wait for your decision", "%d 项资金监管待决定"}, decideButton, within12Hours, true, false},
+	{"escrow_due", escrowTopic, phrase{"Pay out or return %d orders of an escrow", "%d 笔监管订单待结算或退回"}, phrase{"%d escrows have orders to pay out or return", "%d 项资金监管有订单待结算或退回"}, lookButton, within12Hours, false, false},
+	{"escrow_ended", escrowTopic, phrase{"An escrow has ended: the merchant gets its money", "一项资金监管已结束：资金应结算给商户"}, phrase{"%d escrows have ended: the merchants get their money", "%d 项资金监管已结束：资金应结算给商户"}, lookButton, within12Hours, false, false},
+	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended, and takes no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended, and take no new orders", "%d 项资金监管已暂停，不再接收新订单"}, lookButton, within12Hours, false, false},
+	{"escrow_needs_merchant", escrowTopic, phrase{"Name the merchant of an escrow again", "请重新指定资金监管的商户"}, phrase{"Name the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, lookButton, within12Hours, false, false},
 	{"complaint_waits", objectionTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, within12Hours, true, false},
 	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is late", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, within1Minute, true, false},
 	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, within12Hours, false, false},

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -138,7 +139,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e)}
+		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
@@ -156,6 +157,9 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 
 // entryTitle returns the title of an entry in the inbox.
 func (l locale) entryTitle(e *apiv1.InboxEntry) string {
+	if lookupEntryKind(e.What).topic == escrowTopic {
+		return l.describeEntry(e)
+	}
 	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {
 		return l.lookupLabel(partnerEntryTitles, e.What)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/partner"
@@ -51,8 +52,9 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // listing
 		risk.TokenDays * oneDay, retention, // listing lifted as an error
-		risk.WordsDays * oneDay,                        // text of a complaint
-		partner.Keep,                                   // hold or warning
+		risk.WordsDays * oneDay,            // text of a complaint
+		partner.Keep,                       // hold or warning
+		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
 		millis(check.IdleMillis),   // payment counters
 		retention,                  // an institution's exceptions

@@ -13,11 +13,12 @@ type Listings struct {
 	Now         int64 // Unix milliseconds
 }
 
-// counts reports whether a listing can be a reason for an escrow. It cannot if the hub has decided about a complaint
-// that the listing must not delay any money.
+// counts reports whether a listing can be a reason for an escrow. It cannot if it must not be used for payments, or
+// if the hub has decided about a complaint that it must not delay any money.
 func counts(s *risk.Standing) bool {
 	limit := s.Listing.Dispute.AtMost
-	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && (limit == 0 || limit >= risk.DelaySettlement)
+	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
+		(limit == 0 || limit >= risk.DelaySettlement)
 }
 
 // weigh weighs the listings that count, as a check does. If withSuspended is set, it takes suspended listings for

@@ -27,6 +27,8 @@ var lossReasons = map[string]Text{
 func Entry(e *apiv1.InboxEntry) (list []Text) {
 	isDone := e.State == "done"
 	switch {
+	case strings.HasPrefix(e.What, "escrow_"):
+		return explainEscrow(e)
 	case e.What == "word_lost_weight":
 		reason, isKnown := lossReasons[e.Reason]
 		if !isKnown { // a reason from a newer node

@@ -78,6 +78,7 @@ func commandMap() []commandGroup {
 		}},
 		{"Other institutions", []commandEntry{
 			{newHoldCommand, map[string]string{reportingRoles: "ask allow refuse place release return extend withdraw", ownNodeRoles: "list watch notice"}},
+			{newEscrowCommand, map[string]string{reportingRoles: "start add delivered refunded paid returned remove decide end rekey confirm", ownNodeRoles: "list show orders notice customers confirmations"}},
 			{newWarningCommand, map[string]string{reportingRoles: "send seen done", ownNodeRoles: "list"}},
 			{newPartnerCommand, map[string]string{reportingRoles: "accept", ownNodeRoles: "list"}},
 			{newPermitCommand, map[string]string{member: "ask", hub: "grant refuse revoke product", allRoles: "list check"}},

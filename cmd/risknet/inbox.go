@@ -67,6 +67,8 @@ type inboxJSON struct {
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
 	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were taken away
 
+	Escrow string `json:"escrow,omitempty"`
+
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // how the payments ended that the rule has refused
 
 	texts []explain.Text
@@ -80,7 +82,7 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
-		Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
+		Escrow: e.Escrow, Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.

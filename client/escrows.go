@@ -1,0 +1,170 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// In an escrow, an acquirer keeps the money of its own merchant's orders until they are delivered. Each of the
+// following calls can be repeated.
+
+// callEscrows calls a method about escrows. If the node is too old to have it, the error asks for an update.
+func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error), in In) (Out, error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
+		return method(apiv1.NewEscrowsClient(conn), ctx, in)
+	})
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
+		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node knows no escrows; update it, or name another of your nodes")
+	}
+	return out, err
+}
+
+// withMerchantTokens makes a call with the tokens of a merchant, so that its identifier stays on this machine. It
+// calls again if the keyring has changed meanwhile.
+func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, scopesVersion uint64) (Out, error)) (out Out, err error) {
+	subject, err := token.Normalise(risk.KindMerchant, merchant)
+	if err != nil {
+		return out, err
+	}
+	keys, err := c.Keyring(ctx)
+	deadline := time.Now().Add(patience)
+	for wait := firstWait; err == nil; wait = nextWait(wait) {
+		tokens, _ := keys.makeSubject("", subject, nil)
+		tokens.Acquirer = acquirerIn(subject)
+		out, err = call(tokens, keys.version)
+		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "scopes_version: ") || !time.Now().Before(deadline) || !pause(ctx, wait) {
+			break
+		}
+		keys, err = c.FreshKeyring(ctx)
+	}
+	return out, err
+}
+
+// StartEscrow starts the escrow of one of the institution's merchants, under a clause of their contract. If the
+// merchant has an escrow that has not ended, it returns that one.
+func (c *Client) StartEscrow(ctx context.Context, merchant, clause string) (*apiv1.Escrow, error) {
+	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
+		return callEscrows(ctx, c, apiv1.EscrowsClient.StartEscrow, &apiv1.StartEscrowRequest{Merchant: tokens, ScopesVersion: version, Clause: clause})
+	})
+}
+
+// RekeyEscrow names the merchant of an escrow again, after its tokens have changed.
+func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.Escrow, error) {
+	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
+		return c.ChangeEscrow(ctx, &apiv1.ChangeEscrowRequest{Id: id, Change: "rekey", Merchant: tokens, ScopesVersion: version})
+	})
+}
+
+// ChangeEscrow records the decision of a person about an escrow.
+func (c *Client) ChangeEscrow(ctx context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
+	return callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrow, in)
+}
+
+// Escrows returns the escrow with an id, or all escrows if the id is empty. The newest comes first.
+func (c *Client) Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error) {
+	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Id: id})
+	return out.GetEscrows(), err
+}
+
+// EscrowsOf returns the escrows of a merchant, the newest first.
+func (c *Client) EscrowsOf(ctx context.Context, merchant string) ([]*apiv1.Escrow, error) {
+	out, err := withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.ListEscrowsResponse, error) {
+		return callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Merchant: tokens, ScopesVersion: version})
+	})
+	return out.GetEscrows(), err
+}
+
+// EscrowNotice returns the text of the notice to the merchant about an escrow.
+func (c *Client) EscrowNotice(ctx context.Context, in *apiv1.GetEscrowNoticeRequest) (string, error) {
+	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.GetEscrowNotice, in)
+	return out.GetText(), err
+}
+
+// AddEscrowOrders adds orders to an escrow. Their numbers must be in the form of [OrderNumber].
+func (c *Client) AddEscrowOrders(ctx context.Context, in *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
+	return callEscrows(ctx, c, apiv1.EscrowsClient.AddEscrowOrders, in)
+}
+
+// ChangeEscrowOrders records what has happened to orders, and returns them.
+func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
+	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrowOrders, in)
+	return out.GetOrders(), err
+}
+
+// EscrowOrders returns the orders that match a filter and have changed after its cursor. It returns each order once,
+// in its newest state.
+func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) (list []*apiv1.EscrowOrder, err error) {
+	in, places := proto.CloneOf(filter), map[string]int{}
+	for hasMore := true; hasMore; {
+		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrowOrders, in)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range out.Orders {
+			if i, isSeen := places[o.Order]; isSeen {
+				list[i] = o
+			} else {
+				places[o.Order], list = len(list), append(list, o)
+			}
+			in.After = o.Cursor
+		}
+		hasMore = out.More
+	}
+	return list, nil
+}
+
+// FollowEscrowOrders calls each for the orders that match a filter. Then it waits for changes until the context ends,
+// also while the node cannot be reached.
+func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, each func(*apiv1.EscrowOrder) error) error {
+	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
+		in := proto.CloneOf(filter)
+		in.After = after
+		return apiv1.NewEscrowsClient(conn).WatchEscrowOrders(ctx, in)
+	}}
+	return orders.read(ctx, c, filter.After, true, each)
+}
+
+// CustomerOrders returns the orders of the institution's customers that are open in the escrows of an acquirer.
+func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*apiv1.EscrowOrder, err error) {
+	for in := (&apiv1.ListCustomerOrdersRequest{Partner: acquirer}); ; in.After = list[len(list)-1].Order {
+		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListCustomerOrders, in)
+		if err != nil {
+			return nil, err
+		}
+		// The last condition ends the loop if the acquirer's node repeats a page.
+		if list = append(list, out.Orders...); !out.More || len(list) == 0 || list[len(list)-1].Order <= in.After {
+			return list, nil
+		}
+	}
+}
+
+// ConfirmDeliveries informs an acquirer that customers of the institution have got their orders.
+func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders []string) ([]*apiv1.DeliveryConfirmation, error) {
+	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ConfirmDeliveries, &apiv1.ConfirmDeliveriesRequest{Partner: acquirer, Orders: orders})
+	return out.GetConfirmations(), err
+}
+
+// Confirmations returns the institution's confirmations of deliveries, by acquirer and order.
+func (c *Client) Confirmations(ctx context.Context) (list []*apiv1.DeliveryConfirmation, err error) {
+	for in := (&apiv1.ListConfirmationsRequest{}); ; in.AfterPartner, in.AfterOrder = list[len(list)-1].Partner, list[len(list)-1].Order {
+		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListConfirmations, in)
+		if err != nil {
+			return nil, err
+		}
+		if list = append(list, out.Confirmations...); !out.More || len(out.Confirmations) == 0 {
+			return list, nil
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/partner"
+)
+
+func newEscrowCommand() *cobra.Command {
+	return newNoun("escrow", "Keep the money of a reported merchant of yours until its orders are delivered",
+		newEscrowStartCommand(), newEscrowAddCommand(), newEscrowListCommand(), newEscrowShowCommand(), newEscrowOrdersCommand(), newEscrowNoticeCommand(),
+		newEscrowDeliveredCommand(), newEscrowRefundedCommand(), newEscrowPaidCommand(), newEscrowReturnedCommand(), newEscrowRemoveCommand(),
+		newEscrowDecideCommand(), newEscrowEndCommand(), newEscrowRekeyCommand(),
+		newEscrowCustomersCommand(), newEscrowConfirmCommand(), newEscrowConfirmationsCommand())
+}
+
+const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant such as 0102/4711 for its newest escrow."
+
+// findEscrow returns the escrow that the user has named by its id or by its merchant. The error does not repeat a
+// merchant, because scripts write errors to logs.
+func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv1.Escrow, err error) {
+	var list []*apiv1.Escrow
+	if id, hexErr := hex.DecodeString(name); hexErr == nil && len(id) == 16 {
+		list, err = c.Escrows(ctx, strings.ToLower(name))
+	}
+	if err == nil && len(list) == 0 {
+		list, err = c.EscrowsOf(ctx, name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(list) == 0 {
+		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: none has this id or merchant; see risknet escrow list")
+	}
+	return list[0], nil
+}
+
+// withEscrow runs a command with the escrow that the user has named.
+func withEscrow(cmd *cobra.Command, name string, call func(*client.Client, *apiv1.Escrow) error) error {
+	return withNode(cmd, func(c *client.Client) error {
+		found, err := findEscrow(cmd.Context(), c, name)
+		if err != nil {
+			return err
+		}
+		return call(c, found)
+	})
+}
+
+func emitEscrow(cmd *cobra.Command, v *apiv1.Escrow, err error) error {
+	if err != nil {
+		return err
+	}
+	return emit(cmd, fields.Escrow.Object(v), func(w io.Writer) { printEscrow(w, v) })
+}
+
+func escrowStateText(v *apiv1.Escrow) string {
+	switch v.State {
+	case escrow.Ended:
+		return fmt.Sprintf("ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
+	case escrow.Suspended:
+		return "suspended: it takes no new orders, and ends at " + localTime(v.SuspendedUntilMs) + " unless the listing is in force again"
+	}
+	return fmt.Sprintf("%s; a person decides by %s", oneLine(v.State), localTime(v.DecideByMs))
+}
+
+func printEscrow(w io.Writer, v *apiv1.Escrow) {
+	fmt.Fprintf(w, "%s  escrow since %s\n  %s\n", v.Id, localTime(v.StartedAtMs), escrowStateText(v))
+	if v.Words != "" {
+		fmt.Fprintf(w, "  decision: %s\n", oneLine(v.Words))
+	}
+	fmt.Fprintf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
+	if v.NeedsMerchant {
+		fmt.Fprintf(w, "  the merchant's tokens have changed; name it again: risknet escrow rekey %s MERCHANT\n", v.Id)
+	}
+	if v.Orders == 0 {
+		fmt.Fprintln(w, "  no orders")
+		return
+	}
+	fmt.Fprintf(w, "  %s: %d kept, %d to pay out or return now\n", countText(int(v.Orders), "order"), v.KeptOrders, v.ToDoOrders)
+	for _, sum := range v.Sums {
+		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
+		fmt.Fprintf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
+		if sum.Excess > 0 {
+			fmt.Fprintf(w, "  WARNING: %s were recorded at two nodes, and may have been moved twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
+		}
+	}
+}
+
+func newEscrowStartCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "start MERCHANT --clause CLAUSE", Short: "Start an escrow for one of your own merchants",
+		Long: `Start an escrow (资金监管) for one of your own merchants: an order is then paid out only after its
+delivery. That is your decision, under your contract with the merchant. The node refuses unless two
+independent origins or an authority report risk type 09, 13 or 14 about the merchant.
+
+Then add the merchant's unsettled orders (escrow add), and inform the merchant (escrow notice). If the
+merchant has an escrow already, the command shows that one. risknet moves no money.`,
+		Example: "  risknet escrow start 0102/4711 --clause 'acquiring contract, section 9.2'", Args: cobra.ExactArgs(1)}
+	clause := cmd.Flags().String("clause", "", "the `clause` of your contract with the merchant that permits the escrow (required)")
+	_ = cmd.MarkFlagRequired("clause")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return withNode(cmd, func(c *client.Client) error {
+			v, err := c.StartEscrow(cmd.Context(), args[0], *clause)
+			return emitEscrow(cmd, v, err)
+		})
+	}
+	return cmd
+}
+
+func newEscrowListCommand() *cobra.Command {
+	return &cobra.Command{Use: "list", Short: "List your escrows, the newest first", Example: "  risknet escrow list", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return withNode(cmd, func(c *client.Client) error {
+				list, err := c.Escrows(cmd.Context(), "")
+				if err != nil {
+					return err
+				}
+				return emit(cmd, fields.Escrow.Objects(list), func(w io.Writer) { printEscrows(w, list) })
+			})
+		}}
+}
+
+func printEscrows(w io.Writer, list []*apiv1.Escrow) {
+	if len(list) == 0 {
+		fmt.Fprintln(w, "there is no escrow")
+		return
+	}
+	var lines []table.Row
+	for _, v := range list {
+		var open []string
+		for _, sum := range v.Sums {
+			open = append(open, partner.Amount(sum.Open, sum.Currency))
+		}
+		lines = append(lines, table.Row{v.Id, v.Orders, strings.Join(open, ", "), escrowStateText(v)})
+	}
+	printTable(w, table.Row{"id", "orders", "open", "state"}, lines)
+}
+
+func newEscrowShowCommand() *cobra.Command {
+	return &cobra.Command{Use: "show ESCROW", Short: "Show an escrow with its sums",
+		Long:    "Show an escrow with its sums in each currency: taken in = open + paid out + refunded + returned.\n\n" + escrowArgumentHelp,
+		Example: "  risknet escrow show 0102/4711", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return withEscrow(cmd, args[0], func(_ *client.Client, v *apiv1.Escrow) error { return emitEscrow(cmd, v, nil) })
+		}}
+}
+
+func newEscrowNoticeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "notice ESCROW", Short: "Write a notice to the merchant",
+		Long: `Write a notice to the merchant: why its money is kept, until when, and the way out. After the end of
+the escrow, the notice says that it has ended. It names no reporter.
+
+` + escrowArgumentHelp,
+		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+	in := &apiv1.GetEscrowNoticeRequest{}
+	cmd.Flags().StringVar(&in.Language, "lang", "", "zh or en (default by LANG)")
+	cmd.Flags().StringVar(&in.Contact, "contact", "", "where the merchant can object: an address, a phone number")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if in.Language == "" {
+			in.Language = inLocale("en", "zh")
+		}
+		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+			in.Id = v.Id
+			text, err := c.EscrowNotice(cmd.Context(), in)
+			if err != nil {
+				return err
+			}
+			return emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
+		})
+	}
+	return cmd
+}
+
+func newEscrowDecideCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide about the orders that are still kept after 30 days",
+		Long: `Decide about the orders that are still kept after 30 days. The inbox asks for that three days before.
+
+  pay      the merchant gets the money
+  return   the buyers get it back
+  keep     it stays in the escrow, and you decide again by --until, at most 90 days ahead
+
+pay and return are for the named orders, or for all kept ones. They cannot be taken back, because your
+settlement system gets its task at once.
+
+` + escrowArgumentHelp,
+		Example: "  risknet escrow decide 0102/4711 return --reason 'the studio has closed for good'\n  risknet escrow decide 0102/4711 pay T-7 T-8 --reason 'the courses were held'\n" +
+			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'", Args: cobra.MinimumNArgs(2)}
+	in := &apiv1.ChangeEscrowRequest{}
+	cmd.Flags().StringVar(&in.Words, "reason", "", "why you decide so; personal numbers are masked (required)")
+	until := cmd.Flags().String("until", "", "with keep: the `date` of the next decision")
+	yes := cmd.Flags().Bool("yes", false, "do not ask before deciding about all kept orders")
+	_ = cmd.MarkFlagRequired("reason")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Keep {
+			return bilingualUsage("决定只能是 pay（结算）、return（退回）或 keep（继续监管）", "decision: must be pay, return or keep")
+		}
+		if in.Orders, err = readOrderNumbers(args[2:]); err != nil {
+			return err
+		}
+		if *until != "" {
+			if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
+				return bilingualUsage("--until 的日期无法识别，请按 2027-12-31 填写", "until: %v", err)
+			}
+		}
+		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+			if in.Id = v.Id; in.Change != escrow.Keep && len(in.Orders) == 0 && v.KeptOrders > 0 {
+				receiver := map[string]string{escrow.Pay: "the merchant", escrow.Return: "the buyers"}[in.Change]
+				if err := confirm(cmd, *yes, "The money of %s goes to %s. Decide so?", countText(int(v.KeptOrders), "kept order"), receiver); err != nil {
+					return err
+				}
+			}
+			v, err := c.ChangeEscrow(cmd.Context(), in)
+			return emitEscrow(cmd, v, err)
+		})
+	}
+	return cmd
+}
+
+func newEscrowEndCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow by your own decision",
+		Long: `End an escrow by your own decision. All kept orders are then due to the merchant. An escrow also ends
+by itself with the listings of the merchant.
+
+` + escrowArgumentHelp,
+		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'", Args: cobra.ExactArgs(1)}
+	in := &apiv1.ChangeEscrowRequest{Change: escrow.End}
+	cmd.Flags().StringVar(&in.Words, "reason", "", "why you end it; personal numbers are masked (required)")
+	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	_ = cmd.MarkFlagRequired("reason")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money of %s goes to the merchant. End the escrow?", countText(int(v.KeptOrders), "kept order")); err != nil {
+				return err
+			}
+			in.Id = v.Id
+			v, err := c.ChangeEscrow(cmd.Context(), in)
+			return emitEscrow(cmd, v, err)
+		})
+	}
+	return cmd
+}
+
+func newEscrowRekeyCommand() *cobra.Command {
+	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Name the merchant of an escrow again, after a new token key",
+		Long: `Name the merchant of an escrow again, after the network has a new token key or your institution has
+a new code. Your nodes store only tokens of the merchant, so they cannot make the new ones. The inbox
+says when this is needed. The id of the escrow is needed only if the old key is closed already.`,
+		Example: "  risknet escrow rekey 0102/4711", Args: cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+				v, err := c.RekeyEscrow(cmd.Context(), v.Id, args[len(args)-1])
+				return emitEscrow(cmd, v, err)
+			})
+		}}
+}

@@ -1,0 +1,222 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/partner"
+)
+
+// escrowAdd has the flags of risknet escrow add.
+type escrowAdd struct {
+	path, paidBy, currency string
+	isDryRun               bool
+	money                  *amountFlags
+	table                  *tableFlags
+}
+
+type escrowAddedJSON struct {
+	Escrow string `json:"escrow"`
+	Added  uint32 `json:"added"`
+	Known  uint32 `json:"known"`
+	DryRun bool   `json:"dry_run,omitempty"`
+}
+
+func newEscrowAddCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add unsettled orders of the merchant to its escrow",
+		Long: `Add unsettled orders of the merchant to its escrow, each with all that its buyer has paid. Use the
+order number that the buyer's institution knows, too.
+
+With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the columns
+` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
+--currency give the values that a line does not have. If a line is wrong, nothing is added. You can add
+the same table again: orders that the escrow has already stay as they are.
+
+` + escrowArgumentHelp,
+		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
+	a := &escrowAdd{money: addMoneyFlags(cmd, "amount", "what the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
+	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; - is standard input")
+	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; other, if it has no node")
+	cmd.Flags().StringVar(&a.currency, "currency", "", "ISO 4217 `code`, such as CNY")
+	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "only say what would be added")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		orders, err := a.readOrders(cmd, args[1:])
+		if err != nil {
+			return err
+		}
+		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
+			// A long table needs several calls, so all of them are tried first.
+			out, err := addEscrowOrders(cmd, c, v.Id, orders, a.isDryRun || len(orders) > escrow.MaxOrdersPerCall)
+			if err == nil && out.DryRun && !a.isDryRun {
+				out, err = addEscrowOrders(cmd, c, v.Id, orders, false)
+			}
+			if err != nil {
+				return err
+			}
+			return emit(cmd, out, func(w io.Writer) { out.print(w, orders) })
+		})
+	}
+	return cmd
+}
+
+func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool) (escrowAddedJSON, error) {
+	out := escrowAddedJSON{Escrow: id, DryRun: isDryRun}
+	for part := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
+		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: part, DryRun: isDryRun})
+		if err != nil && !isDryRun && out.Added > 0 {
+			note(cmd, "%s had been added before this error; run the command again to add the rest", countText(int(out.Added), "order"))
+		}
+		if err != nil {
+			return out, err
+		}
+		out.Added, out.Known = out.Added+response.Added, out.Known+response.Known
+	}
+	return out, nil
+}
+
+// print also prints the sums of the given orders, so that a person notices amounts in the wrong unit.
+func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
+	sums := map[string]int64{}
+	for _, o := range orders {
+		sums[o.Currency] += o.Amount
+	}
+	var amounts []string
+	for _, currency := range slices.Sorted(maps.Keys(sums)) {
+		amounts = append(amounts, partner.Amount(sums[currency], currency))
+	}
+	verb := "added"
+	if out.DryRun {
+		verb = "would be added"
+	}
+	fmt.Fprintf(w, "%s with %s: %s %s, %s in the escrow already\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.Known)))
+}
+
+func (a *escrowAdd) defaults() fields.Texts {
+	return fields.Texts{"paid_by": a.paidBy, "currency": a.currency}
+}
+
+func (a *escrowAdd) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
+	switch {
+	case (a.path == "") == (len(args) == 0):
+		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: give the number of one order, or a --file")
+	case a.path != "" && *a.money != (amountFlags{}):
+		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: is only for one order; with --file, each line has its own")
+	case a.path != "":
+		return a.readTable(cmd)
+	}
+	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
+	texts["order"] = args[0]
+	err := cmp.Or(a.table.refuseUnusedZone(a.path), fields.EscrowOrderForm.Without("amount").Read(o, texts))
+	if err == nil {
+		o.Amount, err = a.money.minorUnits(o.Currency, "amount")
+	}
+	if err := cmp.Or(err, escrow.ValidateNewOrder(o)); err != nil {
+		return nil, usageError{err}
+	}
+	return []*apiv1.NewEscrowOrder{o}, nil
+}
+
+func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	columns := fields.EscrowOrderForm.Columns()
+	for i := range columns {
+		columns[i].Required = a.defaults()[columns[i].Name] == ""
+	}
+	options.RefusesHiddenRows = true
+	rows, err := client.NewRowReader(in, options.WithFields(columns))
+	if err != nil {
+		return nil, err
+	}
+	rows.SetDefaultUnit(string(client.AmountsYuan))
+	for _, c := range rows.Columns {
+		title := strings.ToLower(c.Name)
+		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
+			return nil, bilingualUsage("列 %q 以分为单位，请改为以元填写，如 500.00", "column: %q is in minor units; write the amounts in the currency itself, such as 500.00", c.Name)
+		}
+	}
+	return rows, nil
+}
+
+func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, error) {
+	file, _, _, err := openInputUpTo(cmd, a.path, maxBytesInMemory)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	rows, err := a.table.open(cmd, file, a.openRows)
+	if err != nil {
+		return nil, err
+	}
+	rows.Ahead()
+	var table []client.Row
+	for {
+		row, err := rows.Next()
+		if errors.Is(err, io.EOF) {
+			noteRows(cmd, rows)
+			return a.readLines(cmd, rows.Columns, table)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("file: line %d: %w", rows.LineOf(row), err)
+		}
+		table = append(table, row)
+	}
+}
+
+// readLines returns the orders of a table, or the errors of all wrong lines. It recognises a line with the sum and
+// rounded order numbers in the same way as in a table of holds.
+func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
+	var faults []error
+	var lines []holdLine
+	file, firstLines := &holdFile{path: a.path}, map[string]int{}
+	for i := range table {
+		row := &table[i]
+		if i == len(table)-1 && len(faults) == 0 && isTotalLine(columns, row, lines) {
+			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
+			break
+		}
+		o, err := a.readLine(columns, row)
+		if first := firstLines[o.Order]; err == nil && first != 0 {
+			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
+		}
+		if firstLines[o.Order] = row.Line; err != nil {
+			faults = append(faults, lineFault(columns, row.Line, err))
+		}
+		orders, lines = append(orders, o), append(lines, holdLine{request: &apiv1.AskHoldRequest{Order: o.Order, Amount: o.Amount, Currency: o.Currency}})
+	}
+	switch {
+	case len(orders) == 0:
+		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", file.name())
+	case len(faults) == 0 && areRounded(lines):
+		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
+			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
+	}
+	return orders, file.faultsError(faults)
+}
+
+func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
+	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
+	if row.Fault != "" {
+		return o, errors.New(row.Fault)
+	}
+	if _, hasOrder := orderOf(columns, row); !hasOrder {
+		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: is missing, or has no digit; give the number of the order, and remove sums from the table")
+	}
+	for i, c := range columns {
+		texts[c.Field] = cmp.Or(row.Cells[i], texts[c.Field])
+	}
+	if err := fields.EscrowOrderForm.Read(o, texts); err != nil {
+		return o, err
+	}
+	return o, cmp.Or(client.PersonalOrder(o.Order), escrow.ValidateNewOrder(o))
+}

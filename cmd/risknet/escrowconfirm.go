@@ -1,0 +1,102 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/bilingual"
+)
+
+// The commands of this file are for the institution of a buyer, whose order is in the escrow of an acquirer.
+
+func addAcquirerFlag(cmd *cobra.Command) *string {
+	name := cmd.Flags().String("partner", "", "the acquirer: the `institution` that has the money (required)")
+	_ = cmd.MarkFlagRequired("partner")
+	return name
+}
+
+func newEscrowCustomersCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which orders of your customers it keeps",
+		Long: `Ask an acquirer which orders of your customers are open in its escrows. You get no other orders, and
+your node stores nothing of the answer.`,
+		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}
+	acquirer := addAcquirerFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return withNode(cmd, func(c *client.Client) error {
+			list, err := c.CustomerOrders(cmd.Context(), *acquirer)
+			if err != nil {
+				return err
+			}
+			return emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
+				printEscrowOrders(w, list, "no order of your customers is open in an escrow of "+oneLine(*acquirer))
+			})
+		})
+	}
+	return cmd
+}
+
+func newEscrowConfirmCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have got their orders",
+		Long: `Confirm to an acquirer that your customers have got their orders. The acquirer then pays the merchant,
+so ask your customer first: a confirmation cannot be taken back.
+
+Your node signs the confirmation. If the acquirer's node is down, your node sends it later. The exit code
+is 1 if the acquirer has refused an order; the other orders still count.`,
+		Example: "  risknet escrow confirm T-1 --partner member-2", Args: cobra.MinimumNArgs(1)}
+	acquirer := addAcquirerFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		orders, err := readOrderNumbers(args)
+		if err != nil {
+			return err
+		}
+		return withNode(cmd, func(c *client.Client) error {
+			list, err := c.ConfirmDeliveries(cmd.Context(), *acquirer, orders)
+			if err == nil {
+				err = emitConfirmations(cmd, list)
+			}
+			refused := slices.DeleteFunc(list, func(d *apiv1.DeliveryConfirmation) bool {
+				return d.State == escrow.Waiting || d.State == escrow.Accepted
+			})
+			if err != nil || len(refused) == 0 {
+				return err
+			}
+			return bilingual.Errorf("%s 未接受其中 %d 笔订单；其监管的订单见 risknet escrow customers", "order: %s has refused %d of them; see the orders that it keeps with risknet escrow customers", refused[0].Partner, len(refused))
+		})
+	}
+	return cmd
+}
+
+func newEscrowConfirmationsCommand() *cobra.Command {
+	return &cobra.Command{Use: "confirmations", Short: "List the deliveries that you have confirmed, with the acquirers' answers", Example: "  risknet escrow confirmations", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return withNode(cmd, func(c *client.Client) error {
+				list, err := c.Confirmations(cmd.Context())
+				if err != nil {
+					return err
+				}
+				return emitConfirmations(cmd, list)
+			})
+		}}
+}
+
+func emitConfirmations(cmd *cobra.Command, list []*apiv1.DeliveryConfirmation) error {
+	return emit(cmd, fields.Confirmation.Objects(list), func(w io.Writer) {
+		if len(list) == 0 {
+			fmt.Fprintln(w, "you have confirmed no delivery")
+			return
+		}
+		var lines []table.Row
+		for _, d := range list {
+			lines = append(lines, table.Row{oneLine(d.Partner), oneLine(d.Order), fields.ConfirmationStates.Text(d.State).String()})
+		}
+		printTable(w, table.Row{"partner", "order", "state"}, lines)
+	})
+}

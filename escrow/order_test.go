@@ -1,0 +1,187 @@
+package escrow
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/partner"
+)
+
+// testOrder is an order of 1,000 fen at one node.
+type testOrder struct {
+	events []*Event
+	end    *Event
+	holds  []*apiv1.Hold
+}
+
+func newTestOrder() *testOrder {
+	return &testOrder{events: []*Event{{What: Add, AtMs: 1, Order: "T-1", PaidBy: "wallet", Amount: 1000, Currency: "CNY"}}}
+}
+
+func (o *testOrder) state() *Order { return OrderOf(o.events, o.end, o.holds) }
+
+// record does what a node does with a new event.
+func (o *testOrder) record(e *Event) (isNew bool, err error) {
+	if isNew, err = o.state().Admit(e); isNew {
+		e.AtMs = o.events[len(o.events)-1].AtMs + 2
+		o.events = append(o.events, e)
+	}
+	return isNew, err
+}
+
+func (o *testOrder) endEscrow() { o.end = &Event{What: End, AtMs: o.events[len(o.events)-1].AtMs + 1} }
+
+func (o *testOrder) saveHoldEvents() {
+	for _, e := range o.state().Unsaved {
+		e.AtMs = o.events[len(o.events)-1].AtMs + 2
+		o.events = append(o.events, e)
+	}
+}
+
+func summary(o *Order) string {
+	return strings.TrimSpace(fmt.Sprintf("%s %d+%d+%d+%d %s", o.State, o.Open, o.PaidOut, o.Refunded, o.Returned, o.ToDo))
+}
+
+func TestOrderFollowsItsEventsAndHolds(t *testing.T) {
+	hold := func(state, reason, toDo string) []*apiv1.Hold {
+		return []*apiv1.Hold{{Id: "h", State: state, Reason: reason, ToDo: toDo, Held: 400, Currency: "CNY"}}
+	}
+	for name, c := range map[string]struct {
+		holds         []*apiv1.Hold
+		events        []*Event
+		want, refusal string // want has open, paid out, refunded and returned
+	}{
+		"no payment without a delivery":   {nil, []*Event{{What: PaidOut}}, "kept 1000+0+0+0", "still kept"},
+		"no return without a decision":    {nil, []*Event{{What: Delivered}, {What: Returned}}, "due 1000+0+0+0 pay_out", "due to the merchant"},
+		"a payment can be repeated":       {nil, []*Event{{What: Confirmed}, {What: PaidOut}, {What: PaidOut, Amount: 1000}, {What: Confirmed}}, "paid_out 0+1000+0+0", ""},
+		"a refund can be repeated":        {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 300, Reference: "a"}}, "kept 700+0+300+0", ""},
+		"one number for two refunds":      {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 1, Reference: "a"}}, "kept 700+0+300+0", "its own number"},
+		"a refund above the order":        {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "only 10.00 CNY open"},
+		"a refund ends the order":         {nil, []*Event{{What: Refunded}, {What: Refunded}, {What: Delivered}}, "refunded 0+0+1000+0", "was refunded"},
+		"a task does not change":          {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
+		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},
+		"a hold goes first":               {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
+		"an allowed hold delays the task": {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}}, "due 1000+0+0+0", ""},
+		"a mere request delays nothing":   {hold(partner.Asked, "", partner.ToLookUp), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
+		"an expired hold delays nothing":  {hold(partner.Expired, "", ""), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
+		"returned under a hold":           {hold(partner.Returned, "", ""), []*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", ""},
+		"only the rest is paid out":       {hold(partner.Returned, "", ""), []*Event{{What: Pay}, {What: PaidOut}}, "paid_out 0+600+0+400", ""},
+		"a refund in hold and escrow":     {hold(partner.Released, "refunded", ""), []*Event{{What: Refunded, Amount: 400, Reference: "a"}}, "kept 600+0+400+0", ""},
+	} {
+		for _, savesHolds := range []bool{false, true} {
+			o, refusal := newTestOrder(), ""
+			if o.holds = c.holds; savesHolds {
+				o.saveHoldEvents()
+			}
+			for _, e := range c.events {
+				if _, err := o.record(&Event{What: e.What, Amount: e.Amount, Reference: e.Reference}); err != nil {
+					refusal += err.Error()
+				}
+			}
+			if got := summary(o.state()); got != c.want || o.state().Excess != 0 || !strings.Contains(refusal, c.refusal) || (refusal == "") != (c.refusal == "") {
+				t.Errorf("%s: %q with the refusal %q; want %q with %q", name, got, refusal, c.want, c.refusal)
+			}
+		}
+	}
+}
+
+func TestEndMakesKeptOrdersDueButKeepsADecidedReturn(t *testing.T) {
+	kept, decided := newTestOrder(), newTestOrder()
+	if _, err := decided.record(&Event{What: Return}); err != nil {
+		t.Fatal(err)
+	}
+	kept.endEscrow()
+	decided.endEscrow()
+	if k, d := kept.state(), decided.state(); k.ToDo != ToDoPayOut || k.Reason != ByEnd || d.ToDo != ToDoReturn {
+		t.Errorf("after the end: %s and %s", summary(k), summary(d))
+	}
+}
+
+func TestPaymentsAtTwoNodesAreShownAsExcess(t *testing.T) {
+	o := newTestOrder()
+	o.events = append(o.events, &Event{What: Delivered, AtMs: 2}, &Event{What: Remove, AtMs: 3}, &Event{What: PaidOut, AtMs: 4, Amount: 1000},
+		&Event{What: PaidOut, AtMs: 5, Amount: 1000}, &Event{What: Refunded, AtMs: 6, Amount: 300, Reference: "a"})
+	if got := o.state(); got == nil || summary(got) != "paid_out 0+1000+0+0" || got.Excess != 300 {
+		t.Errorf("got %v", got)
+	}
+}
+
+// randomStep does something to an order at one node. It returns the amount that the node has let the settlement
+// system pay out or return.
+func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returned int64) {
+	switch random.IntN(10) {
+	case 0:
+		if o.end == nil {
+			o.endEscrow()
+		}
+	case 1:
+		if open := o.state().Open; open > 0 && o.state().Hold == "" {
+			o.holds = append(o.holds, &apiv1.Hold{Id: fmt.Sprint(random.Uint64()), State: partner.Held, Held: 1 + random.Int64N(open), Currency: "CNY"})
+		}
+	case 2:
+		if n := len(o.holds); n > 0 && o.holds[n-1].State == partner.Held {
+			o.holds[n-1].State, o.holds[n-1].Reason = []string{partner.Returned, partner.Released, partner.Expired}[random.IntN(3)], "refunded"
+		}
+	case 3:
+		o.saveHoldEvents()
+	case 4:
+		_, _ = o.record(&Event{What: Refunded, Amount: random.Int64N(500), Reference: fmt.Sprint(random.IntN(4))}) // it may be refused
+	default:
+		before, e := o.state(), &Event{What: []string{Confirmed, Delivered, Pay, Return, PaidOut, PaidOut, Returned}[random.IntN(7)]}
+		if isNew, _ := o.record(e); !isNew || !movesMoney(e) {
+			break
+		}
+		if before.ToDo == "" || before.Release == nil || e.Amount != before.Open {
+			t.Fatalf("%s of %d was accepted for %v", e.What, e.Amount, before)
+		}
+		if e.What == PaidOut {
+			return e.Amount, 0
+		}
+		return 0, e.Amount
+	}
+	return 0, 0
+}
+
+// Each order is changed at one node. Another node that is cut off changes its own copy, and then both are merged.
+func TestEveryFenIsAccountedFor(t *testing.T) {
+	state := StateOf([]*Event{{What: Start}})
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 49))
+		var alone, merged []*Order
+		var paidOut, returned int64
+		for range 10 {
+			here, there := newTestOrder(), newTestOrder()
+			for range 15 {
+				p, r := randomStep(t, random, here)
+				paidOut, returned = paidOut+p, returned+r
+				randomStep(t, random, there)
+			}
+			all := slices.Concat(here.events, there.events)
+			slices.SortFunc(all, Compare)
+			first := OrderOf(all, here.end, here.holds)
+			random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+			slices.SortFunc(all, Compare)
+			if second := OrderOf(all, here.end, here.holds); summary(first) != summary(second) {
+				t.Fatalf("seed %d: two nodes have %s and %s", seed, summary(first), summary(second))
+			}
+			alone, merged = append(alone, here.state()), append(merged, first)
+		}
+		for _, o := range slices.Concat(alone, merged) {
+			if min(o.Open, o.PaidOut, o.Refunded, o.Returned) < 0 || o.Open+o.PaidOut+o.Refunded+o.Returned != 1000 {
+				t.Fatalf("seed %d: %s", seed, summary(o))
+			}
+		}
+		for _, orders := range [][]*Order{alone, merged} {
+			if sum := state.View(orders).Sums[0]; sum.TakenIn != 10_000 || sum.TakenIn != sum.Open+sum.PaidOut+sum.Refunded+sum.Returned {
+				t.Fatalf("seed %d: %v", seed, sum)
+			}
+		}
+		if sum := state.View(alone).Sums[0]; sum.PaidOut != paidOut || sum.Returned < returned || sum.Excess != 0 {
+			t.Fatalf("seed %d: %v, but %d were paid out and %d returned", seed, sum, paidOut, returned)
+		}
+	}
+}

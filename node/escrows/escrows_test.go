@@ -1,0 +1,323 @@
+package escrows
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+)
+
+const day = 24 * time.Hour
+
+// testNode is a node of the acquirer "bank" with one reported merchant. It plays the network and the holds itself.
+type testNode struct {
+	*Service
+	t       *testing.T
+	id      string // of the merchant's escrow
+	clock   time.Time
+	box     *inbox.Box
+	records *shared.Store
+
+	ledgerSize uint64
+	epoch      uint32
+	states     []risk.ListingState // of the merchant's listings, each of another reporter
+	holds      []*apiv1.Hold
+	holdsAt    uint64
+}
+
+func (n *testNode) token() *apiv1.AskedToken {
+	return &apiv1.AskedToken{Epoch: n.epoch, Token: fmt.Appendf(nil, "%16d", n.epoch)}
+}
+
+func (n *testNode) Identify(context.Context, *apiv1.Subject, uint64) ([]*apiv1.AskedToken, string, error) {
+	return []*apiv1.AskedToken{n.token()}, "0102", nil
+}
+
+func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
+	listings := &escrow.Listings{Policy: risk.DefaultPolicy(), Now: now}
+	for i, state := range n.states {
+		if slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == n.epoch }) {
+			listings.All = append(listings.All, &risk.Standing{Body: risk.ListingBody{Tier: 2, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
+				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: now + 1, Origin: risk.Origin{Kind: risk.OriginOwn}}}})
+		}
+	}
+	return listings, n.ledgerSize, nil
+}
+
+func (n *testNode) Position() (uint64, uint32)   { return n.ledgerSize, n.epoch }
+func (n *testNode) Code(acquirer string) string  { return acquirer }
+func (n *testNode) RefreshHolds(context.Context) {}
+
+func (n *testNode) ReceivedHolds(order string) []*apiv1.Hold {
+	return slices.DeleteFunc(slices.Clone(n.holds), func(h *apiv1.Hold) bool { return h.Order != order })
+}
+
+func (n *testNode) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
+	if after != n.holdsAt {
+		orders = []string{"T-1", "T-2"}
+	}
+	return orders, n.holdsAt
+}
+
+func testKey(node byte) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(slices.Repeat([]byte{node}, ed25519.SeedSize))
+}
+
+// newTestNode returns a node whose merchant has an escrow with the orders T-1 and T-2 of the institution "wallet".
+func newTestNode(t *testing.T) *testNode {
+	n := &testNode{t: t, clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), ledgerSize: 10, epoch: 1, states: []risk.ListingState{risk.Active, risk.Active}}
+	var nodes []*risk.PutNode
+	for i, institution := range []string{"bank", "wallet", "rival"} {
+		nodes = append(nodes, &risk.PutNode{Node: risk.ID{byte(i)}, Institution: institution})
+		copy(nodes[i].LogKey.Bytes[:], testKey(byte(i)).Public().(ed25519.PublicKey))
+	}
+	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return n.clock },
+		Nodes:  func() ([]*risk.PutNode, error) { return nodes, nil },
+		Caller: func(context.Context) identity.Identity { return identity.Identity{Institution: "bank", Name: "li"} }}
+	var err error
+	n.box, err = inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
+	n.must(err)
+	n.open(e)
+	t.Cleanup(func() { n.must(n.records.Close()); n.must(n.box.Close()) })
+	v, err := n.StartEscrow(t.Context(), &apiv1.StartEscrowRequest{Clause: "9.2"})
+	n.must(err)
+	n.id = v.Id
+	n.must(n.add("T-1", "T-2"))
+	return n
+}
+
+func (n *testNode) open(e *env.Env) {
+	var err error
+	n.records = shared.New(e)
+	n.Service, err = Open(e, n.records, Dependencies{Merchants: n, Inbox: n.box, Holds: n, IsLive: func() bool { return true }, Ready: func() error { return nil },
+		Origin: func() (string, error) { return "test", nil }, Signer: func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, testKey(0)) }})
+	n.must(err)
+}
+
+func (n *testNode) restart() {
+	n.must(n.records.Close())
+	n.open(n.Env)
+}
+
+func (n *testNode) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *testNode) wantError(err error, text string) {
+	n.t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		n.t.Fatalf("got %v; want an error with %q", err, text)
+	}
+}
+
+func (n *testNode) add(orders ...string) error {
+	req := &apiv1.AddEscrowOrdersRequest{Id: n.id}
+	for _, order := range orders {
+		req.Orders = append(req.Orders, &apiv1.NewEscrowOrder{Order: order, PaidBy: "wallet", Amount: 1000, Currency: "CNY"})
+	}
+	_, err := n.AddEscrowOrders(n.t.Context(), req)
+	return err
+}
+
+func (n *testNode) changeOrders(change, reference string, orders ...string) error {
+	_, err := n.ChangeEscrowOrders(n.t.Context(), &apiv1.ChangeEscrowOrdersRequest{Change: change, Reference: reference, Orders: orders})
+	return err
+}
+
+// after lets time pass, and compares the escrow's state, its open money and the open entries of the inbox.
+func (n *testNode) after(d time.Duration, want string) {
+	n.t.Helper()
+	n.clock = n.clock.Add(d)
+	n.must(n.tick())
+	got := []string{"deleted"}
+	if v, err := n.viewEscrow(n.id); err == nil {
+		got = []string{v.State, fmt.Sprint(v.Sums[0].Open)}
+	}
+	entries, _ := n.box.After(0, 100, []string{inbox.New, inbox.Taken})
+	for _, e := range entries {
+		got = append(got, e.What)
+	}
+	if strings.Join(got, " ") != want {
+		n.t.Fatalf("got %q; want %q", got, want)
+	}
+}
+
+func TestPersonMustDecideAfter30Days(t *testing.T) {
+	n := newTestNode(t)
+	n.after(26*day, "running 2000")
+	n.after(day, "running 2000 escrow_decide")
+	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.Done, "li", "") // a node of an older release allows that
+	n.must(err)
+	n.after(10*day, "running 2000 escrow_decide")
+	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
+	_, err = n.ChangeEscrow(t.Context(), keep)
+	n.wantError(err, "at most 90 days ahead")
+	keep.UntilMs = n.clock.Add(20 * day).UnixMilli()
+	_, err = n.ChangeEscrow(t.Context(), keep)
+	n.must(err)
+	n.after(0, "running 2000")
+	n.after(17*day, "running 2000 escrow_decide")
+	_, err = n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed"})
+	n.must(err)
+	n.after(0, "running 2000 escrow_due")
+	n.must(n.changeOrders(escrow.Returned, "", "T-1", "T-2"))
+	n.after(0, "running 0")
+}
+
+func TestSuspensionKeepsOrdersFor72Hours(t *testing.T) {
+	n := newTestNode(t)
+	n.states[1] = risk.Suspended
+	n.after(0, "suspended 2000 escrow_suspended")
+	n.wantError(n.add("T-3"), "takes no new orders")
+	n.must(n.add("T-1"))
+	n.states[1] = risk.Active
+	n.after(71*time.Hour, "running 2000")
+	n.states[1] = risk.Suspended
+	n.after(0, "suspended 2000 escrow_suspended")
+	n.restart()
+	n.after(71*time.Hour, "suspended 2000 escrow_suspended")
+	n.after(time.Hour, "ended 2000 escrow_due escrow_ended")
+}
+
+func TestNodeThatIsBehindEndsNothing(t *testing.T) {
+	n := newTestNode(t)
+	n.states, n.ledgerSize = nil, 9
+	n.after(0, "running 2000")
+	n.ledgerSize = 11
+	n.wantError(n.add("T-3"), "the escrow has ended") // even before the next tick
+}
+
+func TestEscrowSurvivesANewTokenKey(t *testing.T) {
+	n := newTestNode(t)
+	n.epoch = 2
+	n.after(0, "running 2000 escrow_needs_merchant")
+	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Rekey})
+	n.must(err)
+	n.after(0, "running 2000")
+	n.states[0] = risk.Withdrawn
+	n.after(0, "ended 2000 escrow_due escrow_ended")
+}
+
+func TestEscrowIsDeletedOnlyWithoutOpenMoney(t *testing.T) {
+	n := newTestNode(t)
+	n.holds, n.holdsAt = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "returned", Held: 400, Currency: "CNY"}}, 1
+	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.End, Words: "a guarantee"})
+	n.must(err)
+	n.after(0, "ended 1600 escrow_due")
+	n.holds = nil // the hold is deleted before the escrow
+	n.restart()
+	n.after(181*day, "ended 1600 escrow_due")
+	n.must(n.changeOrders(escrow.PaidOut, "", "T-1", "T-2"))
+	n.after(179*day, "ended 0")
+	n.after(2*day, "deleted")
+	if n.events.Len() != 0 || len(n.book.orders) != 0 || len(n.book.escrows) != 0 {
+		t.Errorf("%d events, %d orders and %d escrows remain", n.events.Len(), len(n.book.orders), len(n.book.escrows))
+	}
+}
+
+func TestRefusedCallChangesNothing(t *testing.T) {
+	n := newTestNode(t)
+	n.wantError(n.add("T-3", "13800138000"), "looks like a phone number")
+	n.wantError(n.add("T-3", "T-3"), "named twice")
+	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is in no escrow")
+	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's word does not count")
+	n.after(0, "running 2000")
+	for range 2 {
+		n.must(n.changeOrders(escrow.Remove, "another merchant's", "T-2"))
+	}
+	n.after(0, "running 1000")
+	n.must(n.add("T-2"))
+	n.after(0, "running 2000")
+}
+
+func TestFeedMissesNoTaskAfterAHoldOrARestart(t *testing.T) {
+	n := newTestNode(t)
+	req := &apiv1.ListEscrowOrdersRequest{ToDo: true}
+	next := func(want string) {
+		t.Helper()
+		response, err := n.ListEscrowOrders(t.Context(), req)
+		n.must(err)
+		got := ""
+		for _, o := range response.Orders {
+			got, req.After = got+o.Order, o.Cursor
+		}
+		if got != want {
+			t.Fatalf("got %q; want %q", got, want)
+		}
+	}
+	n.holds, n.holdsAt = []*apiv1.Hold{{Id: "h", Order: "T-1", State: "held", Held: 400, Currency: "CNY"}}, 1
+	n.must(n.changeOrders(escrow.Delivered, "SF-1", "T-1", "T-2"))
+	next("T-2")
+	next("")
+	n.holds[0].State, n.holdsAt = "expired", 2
+	next("T-1")
+	n.restart()
+	next("T-1T-2")
+}
+
+// If two nodes have started the escrow and added its orders at once, their events give one escrow.
+func TestTwoNodesHaveOneEscrow(t *testing.T) {
+	a, b := newTestNode(t), newTestNode(t)
+	a.must(a.changeOrders(escrow.Refunded, "", "T-1"))
+	b.must(b.changeOrders(escrow.Delivered, "SF-1", "T-2"))
+	a.must(a.events.Put(slices.Collect(b.events.All())...))
+	b.must(b.events.Put(slices.Collect(a.events.All())...))
+	a.after(0, "running 1000 escrow_due")
+	atA, err := a.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
+	a.must(err)
+	atB, err := b.ListEscrows(t.Context(), &apiv1.ListEscrowsRequest{})
+	b.must(err)
+	if len(atA.Escrows) != 1 || !proto.Equal(atA, atB) {
+		t.Errorf("the nodes have %v and %v", atA, atB)
+	}
+}
+
+func TestOnlyTheBuyersInstitutionConfirmsADelivery(t *testing.T) {
+	n := newTestNode(t)
+	confirm := func(caller, from string, node, key byte) (string, error) {
+		message, err := (&apiv1.DeliveryConfirmation{From: from, Partner: "bank", Order: "T-1"}).MarshalVT()
+		n.must(err)
+		signer, err := ledger.NewSigner("test", testKey(key))
+		n.must(err)
+		signature, err := ledger.SignMessage(signedHash(message), signer)
+		n.must(err)
+		response, err := n.acceptConfirmations(t.Context(), caller, &apiv1.SendConfirmationsRequest{Confirmations: []*apiv1.SignedConfirmation{{Message: message, Node: risk.ID{node}.String(), Signature: signature}}})
+		return strings.Join(response.GetStates(), ""), err
+	}
+	_, err := confirm("rival", "wallet", 2, 2)
+	n.wantError(err, "must be a confirmation of rival")
+	_, err = confirm("wallet", "wallet", 1, 2)
+	n.wantError(err, "must be signed by a node of wallet")
+	if state, err := confirm("rival", "rival", 2, 2); state != escrow.UnknownOrder || len(n.customerOrders(t.Context(), "rival", "").Orders) != 0 {
+		t.Errorf("another institution gets %q, %v, or sees orders", state, err)
+	}
+	own, err := n.ConfirmDeliveries(t.Context(), &apiv1.ConfirmDeliveriesRequest{Partner: "bank", Orders: []string{"T-1"}})
+	if n.must(err); own.Confirmations[0].State != escrow.UnknownOrder {
+		t.Errorf("the acquirer has confirmed the order of a wallet's customer: %v", own)
+	}
+	n.after(0, "running 2000")
+	if state, err := confirm("wallet", "wallet", 1, 1); state != escrow.Accepted {
+		t.Errorf("the buyer's institution gets %q, %v", state, err)
+	}
+	n.after(0, "running 2000 escrow_due")
+}
