@@ -119,14 +119,14 @@ func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowReque
 	if err := validateEscrowChange(req); err != nil {
 		return nil, withStatus(err)
 	}
-	event := &escrow.Event{What: req.Change, By: s.Caller(ctx).Name, Words: mask.Text(strings.TrimSpace(req.Words)), UntilMs: req.UntilMs}
+	event := &escrow.Event{By: s.Caller(ctx).Name, Words: mask.Text(strings.TrimSpace(req.Words)), UntilMs: req.UntilMs}
 	if req.Change == escrow.Rekey {
 		var err error
 		if event, err = s.identify(ctx, req.Merchant, req.ScopesVersion); err != nil {
 			return nil, err
 		}
 	}
-	event.Escrow = req.Id
+	event.Escrow, event.What = req.Id, req.Change
 	s.refresh(ctx)
 	if err := s.followEscrow(req.Id); err != nil {
 		return nil, err
