@@ -20,16 +20,18 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A network that has lost all its voters can continue from a backup. A node with newer data would then replace its data
-// with the older data of the backup. Raft cannot notice this, because raft assumes that a leader has every committed
-// command. So a node first compares its ledger with the network's. If the network lacks any of the node's commands, the
-// node is ahead: it keeps its data, applies no new commands, and answers checks with the stale advice (the advice for
-// answers from old data).
+// A network that loses all of its voters can be restored from a backup. A surviving node with newer
+// data would then overwrite that data with the older state. Raft cannot detect this, because it
+// assumes that the leader has every committed command.
+//
+// So a node first compares its ledger, the Merkle tree of all commands, with the network's ledger.
+// If the network is missing any of the node's commands, the node is "ahead". It then keeps its
+// data, stops applying commands, and marks its answers to payment checks as stale.
 
-// aheadError is the alarm that the network lacks commands of this node.
+// aheadError reports that the network is missing commands that this node has.
 type aheadError struct {
-	commands int       // accepted commands that the network's ledger lacks
-	since    time.Time // time of the first of these commands
+	commands int       // number of accepted commands that are missing
+	since    time.Time // time of the first missing command
 }
 
 var errAhead = errors.New("this node holds more than the network")
@@ -39,18 +41,18 @@ func (e *aheadError) Error() string {
 		errAhead, e.commands, e.since.UTC().Format(time.RFC3339))
 }
 
-// commonSize returns the number of leaves (commands with their results) at the beginning of two ledgers that are the
-// same in both. If this node lacks its first leaves, commonSize assumes that they are the same.
-func commonSize(ctx context.Context, own *store.Store, other *peerledger.KnownLedger) (uint64, error) {
+// commonSize returns the length of the common prefix of two ledgers. If the local store lacks the
+// oldest entries, commonSize assumes that they match.
+func commonSize(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger) (uint64, error) {
 	hasSameRoot := func(size uint64) (bool, error) {
-		otherRoot, err := other.RootAt(ctx, size)
+		remoteRoot, err := remote.RootAt(ctx, size)
 		if err != nil {
 			return false, err
 		}
-		ownRoot, err := ledger.RootAt(size, own.Hashes)
-		return ownRoot == otherRoot, err
+		localRoot, err := ledger.RootAt(size, local.Hashes)
+		return localRoot == remoteRoot, err
 	}
-	low, high := own.LedgerFrom(), min(own.Head().Size, other.Head.Size)
+	low, high := local.LedgerFrom(), min(local.Head().Size, remote.Head.Size)
 	if low >= high {
 		return high, nil
 	}
@@ -72,20 +74,21 @@ func commonSize(ctx context.Context, own *store.Store, other *peerledger.KnownLe
 	return low, nil
 }
 
-// visitLackedCommands calls visit for each leaf of this node whose command was accepted and is missing in another
-// ledger. Two leaves with the same command can be different, because the command had different results.
-func visitLackedCommands(ctx context.Context, own *store.Store, other *peerledger.KnownLedger, visit func(index uint64, leaf *risk.Leaf) error) error {
-	size := own.Head().Size
-	common, err := commonSize(ctx, own, other)
+// visitLackedCommands calls visit for each accepted command in the local ledger that is missing
+// from the remote ledger. It compares command ids rather than ledger entries (leaves), because the
+// same command can have a different result in each ledger.
+func visitLackedCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger, visit func(index uint64, leaf *risk.Leaf) error) error {
+	size := local.Head().Size
+	common, err := commonSize(ctx, local, remote)
 	if err != nil || common == size {
 		return err
 	}
-	otherCommands, err := other.CommandsFrom(ctx, common)
+	remoteCommands, err := remote.CommandsFrom(ctx, common)
 	if err != nil {
 		return err
 	}
-	for index := max(common, own.LedgerFrom()); index < size; index++ {
-		raw, err := own.Leaf(index)
+	for index := max(common, local.LedgerFrom()); index < size; index++ {
+		raw, err := local.Leaf(index)
 		if err != nil {
 			return err
 		}
@@ -93,7 +96,7 @@ func visitLackedCommands(ctx context.Context, own *store.Store, other *peerledge
 		if err != nil {
 			return fmt.Errorf("leaf %d: %w", index, err)
 		}
-		if leaf.Refusal != risk.Accepted || otherCommands[risk.CommandID(leaf.Header)] {
+		if leaf.Refusal != risk.Accepted || remoteCommands[risk.CommandID(leaf.Header)] {
 			continue
 		}
 		if err := visit(index, leaf); err != nil {
@@ -103,11 +106,11 @@ func visitLackedCommands(ctx context.Context, own *store.Store, other *peerledge
 	return nil
 }
 
-// findLackedCommands returns an alarm if another ledger lacks any command that this store has. Otherwise it returns
-// nil.
-func findLackedCommands(ctx context.Context, own *store.Store, other *peerledger.KnownLedger) (*aheadError, error) {
+// findLackedCommands returns an aheadError if the remote ledger is missing any command of the local
+// store, and nil otherwise.
+func findLackedCommands(ctx context.Context, local *store.Store, remote *peerledger.KnownLedger) (*aheadError, error) {
 	var alarm *aheadError
-	err := visitLackedCommands(ctx, own, other, func(_ uint64, leaf *risk.Leaf) error {
+	err := visitLackedCommands(ctx, local, remote, func(_ uint64, leaf *risk.Leaf) error {
 		if alarm == nil {
 			alarm = &aheadError{since: time.UnixMilli(leaf.At)}
 		}
@@ -117,15 +120,16 @@ func findLackedCommands(ctx context.Context, own *store.Store, other *peerledger
 	return alarm, err
 }
 
-// maxSnapshotComparison is the maximum time for verifyReplacement.
+// maxSnapshotComparison is the timeout of verifyReplacement.
 const maxSnapshotComparison = 15 * time.Second
 
-// verifyReplacement is called before a snapshot (a copy of the leader's data) replaces the data of this node. It
-// returns an error if the snapshot's ledger lacks commands of this node, or if the two ledgers cannot be compared. It
-// can read the snapshot's ledger from any node, because it verifies the hashes with the snapshot's root hash.
+// verifyReplacement is called before a raft snapshot replaces this node's data. It returns an error
+// if the snapshot's ledger is missing commands of this node, or if the ledgers cannot be compared.
+// Any node may serve the snapshot's ledger, because the response is verified against the snapshot's
+// root hash.
 func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNode) error {
-	ownHead := r.store.Head()
-	if ownHead.Size == 0 || ownHead == snapshotHead {
+	localHead := r.store.Head()
+	if localHead.Size == 0 || localHead == snapshotHead {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), maxSnapshotComparison)
@@ -152,8 +156,8 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNo
 	}
 }
 
-// compareWithAny asks all other nodes at the same time for the ledger with this size and root hash. It compares the
-// ledger from the first node that answers.
+// compareWithAny concurrently compares the local ledger with the ledger identified by head, as
+// served by each other node. It returns the first successful result.
 func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*risk.PutNode) (*aheadError, error) {
 	type answer struct {
 		alarm *aheadError
@@ -165,9 +169,9 @@ func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*
 	answers := make(chan answer, len(others))
 	for _, record := range others {
 		go func() {
-			other := r.ledgerOf(record, head)
-			defer other.Close()
-			alarm, err := findLackedCommands(ctx, r.store, other)
+			remote := r.openPeerLedger(record, head)
+			defer remote.Close()
+			alarm, err := findLackedCommands(ctx, r.store, remote)
 			answers <- answer{alarm, err}
 		}()
 	}
@@ -184,17 +188,17 @@ func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*
 
 const (
 	aheadInterval      = 2 * time.Second
-	aheadConfirmations = 3 // comparisons in a row, because others can be behind
+	aheadConfirmations = 3 // consecutive results; a peer may just be lagging
 )
 
-// watchAhead compares this node's ledger with the network's while this node is not in touch with the
-// network. It raises an alarm if the network lacks commands of this node.
+// watchAhead periodically compares the local ledger with the network's while this node's data is
+// not up to date. It raises an alarm if the network is missing commands.
 func (r *recovery) watchAhead(ctx context.Context, view *check.Checker) error {
 	var lastHead risk.Head
 	confirmations := 0
 	for env.Pause(ctx, aheadInterval) {
-		ownHead := r.store.Head()
-		if loadError(&r.ahead) == nil && view.Age() < aheadInterval || ownHead.Size == 0 {
+		localHead := r.store.Head()
+		if loadError(&r.ahead) == nil && view.Age() < aheadInterval || localHead.Size == 0 {
 			confirmations = 0
 			continue
 		}
@@ -205,8 +209,8 @@ func (r *recovery) watchAhead(ctx context.Context, view *check.Checker) error {
 		case alarm == nil:
 			confirmations = 0
 			r.clearAheadAlarm()
-		case ownHead != lastHead:
-			confirmations, lastHead = 1, ownHead
+		case localHead != lastHead:
+			confirmations, lastHead = 1, localHead
 		default:
 			confirmations++
 		}
@@ -220,51 +224,51 @@ func (r *recovery) watchAhead(ctx context.Context, view *check.Checker) error {
 	return nil
 }
 
-// findLackedByNetwork compares the data of this node with the ledgers of the network's ready nodes. It returns nil if
-// any of these ledgers has all commands of this node.
-func (r *recovery) findLackedByNetwork(ctx context.Context, own *store.Store) (*aheadError, error) {
-	others, err := r.readyLedgers(ctx)
+// findLackedByNetwork compares the local store with the ledgers of the network's ready nodes. It
+// returns nil if any of them contains all local commands.
+func (r *recovery) findLackedByNetwork(ctx context.Context, local *store.Store) (*aheadError, error) {
+	remotes, err := r.readyLedgers(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
-		for _, other := range others {
-			other.Close()
+		for _, remote := range remotes {
+			remote.Close()
 		}
 	}()
 	var longest *peerledger.KnownLedger
-	for _, other := range others {
-		common, compareErr := commonSize(ctx, own, other)
+	for _, remote := range remotes {
+		common, compareErr := commonSize(ctx, local, remote)
 		switch {
 		case compareErr != nil:
 			err = compareErr
-		case common == own.Head().Size:
+		case common == local.Head().Size:
 			return nil, nil
-		case longest == nil || other.Head.Size > longest.Head.Size:
-			longest = other
+		case longest == nil || remote.Head.Size > longest.Head.Size:
+			longest = remote
 		}
 	}
 	if longest == nil {
 		return nil, err
 	}
-	return findLackedCommands(ctx, own, longest)
+	return findLackedCommands(ctx, local, longest)
 }
 
-// findLackedWhileStopped is like findLackedByNetwork, but for a node that does not run. If the node's data cannot be
-// read, it compares the root hash in the anchor (files outside the data directory with the last position of the node's
-// data).
+// findLackedWhileStopped is like findLackedByNetwork, but for a stopped node. If the store is
+// damaged, it compares the root hash saved in the anchor instead. The anchor records the node's
+// last position outside the data directory.
 func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, error) {
 	hasData, err := dirHasData(r.cfg.Data)
 	if err != nil || !hasData {
 		return nil, err
 	}
-	own, err := store.Open(filepath.Join(r.cfg.Data, "state"), store.Options{Network: r.network, Logger: slog.New(slog.DiscardHandler)})
+	local, err := store.Open(filepath.Join(r.cfg.Data, "state"), store.Options{Network: r.network, Logger: slog.New(slog.DiscardHandler)})
 	if err == nil {
 		var alarm *aheadError
-		if own.Head().Size > 0 {
-			alarm, err = r.findLackedByNetwork(ctx, own)
+		if local.Head().Size > 0 {
+			alarm, err = r.findLackedByNetwork(ctx, local)
 		}
-		err = errors.Join(err, own.Close())
+		err = errors.Join(err, local.Close())
 		if err == nil {
 			return alarm, nil
 		}
@@ -276,13 +280,13 @@ func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, err
 	if anchored.Size == 0 {
 		return nil, nil
 	}
-	others, err := r.readyLedgers(ctx)
-	for _, other := range others {
-		defer other.Close()
-		if other.Head.Size < anchored.Size {
+	remotes, err := r.readyLedgers(ctx)
+	for _, remote := range remotes {
+		defer remote.Close()
+		if remote.Head.Size < anchored.Size {
 			continue
 		}
-		root, readErr := other.RootAt(ctx, anchored.Size)
+		root, readErr := remote.RootAt(ctx, anchored.Size)
 		if readErr == nil && root == anchored.Root {
 			return nil, nil
 		}
@@ -291,9 +295,10 @@ func (r *recovery) findLackedWhileStopped(ctx context.Context) (*aheadError, err
 	return nil, errors.Join(err, fmt.Errorf("the other nodes have a different ledger than this node had at %d leaves, and this node's ledger cannot be read", anchored.Size))
 }
 
-// verifyNothingIsLost returns an error if a node must not be rebuilt, because the other nodes lack some of its data, or
-// because its data could not be compared with theirs. If the data is not damaged and only differs from the other nodes'
-// data, the error is errReopen. The node can then run with its data.
+// verifyNothingIsLost returns nil if it is safe to rebuild this node from its peers. It returns an
+// error if the peers are missing some of the node's data, or if the comparison fails. If the local
+// data is intact and has merely diverged, the error is errReopen, and the node restarts with its
+// data.
 func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrustedError) error {
 	alarm, err := r.findLackedWhileStopped(ctx)
 	if err != nil {
@@ -311,8 +316,8 @@ func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrusted
 
 func (r *recovery) aheadFile() string { return filepath.Join(r.cfg.Data, "ahead") }
 
-// raiseAheadAlarm raises the alarm that this node is ahead, and saves it for the next start. It also removes the
-// file of markUntrusted, so that the next start does not rebuild the node.
+// raiseAheadAlarm raises the alarm and persists it across restarts. It also removes the marker file
+// written by markUntrusted, so that the next start does not rebuild the node.
 func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 	var alarmErr error = alarm
 	if r.ahead.Swap(&alarmErr) != nil {
@@ -328,7 +333,7 @@ func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 	}
 }
 
-// clearAheadAlarm ends the alarm, because the network has all commands of this node now.
+// clearAheadAlarm clears the alarm once the network has all of this node's commands.
 func (r *recovery) clearAheadAlarm() {
 	if r.ahead.Swap(nil) == nil {
 		return
@@ -339,8 +344,7 @@ func (r *recovery) clearAheadAlarm() {
 	}
 }
 
-// loadAheadAlarm loads the alarm that the last process has saved. It ignores an alarm about data that this node does
-// not use any more.
+// loadAheadAlarm restores an alarm saved before the last restart.
 func (r *recovery) loadAheadAlarm() error {
 	data, err := os.ReadFile(r.aheadFile())
 	if errors.Is(err, os.ErrNotExist) {
@@ -351,7 +355,7 @@ func (r *recovery) loadAheadAlarm() error {
 	}
 	server, text, _ := strings.Cut(string(data), "\n")
 	if server != r.self.server() {
-		return removeIfExists(r.aheadFile()) // this node has other data now
+		return removeIfExists(r.aheadFile()) // the node has been rebuilt since
 	}
 	alarmErr := errors.New(strings.TrimSpace(text))
 	r.ahead.Store(&alarmErr)
@@ -366,17 +370,17 @@ func removeIfExists(path string) error {
 	return nil
 }
 
-// ledgerOf returns a reader for the ledger of another node. The reader accepts only data that matches the root hash in
-// head.
-func (r *recovery) ledgerOf(record *risk.PutNode, head risk.Head) *peerledger.KnownLedger {
+// openPeerLedger returns a reader for another node's ledger. The reader accepts only data that
+// matches the root hash in head.
+func (r *recovery) openPeerLedger(record *risk.PutNode, head risk.Head) *peerledger.KnownLedger {
 	return peerledger.New(r.creds, r.peers.reach, record).LedgerWithHead(head)
 }
 
-// readyLedgers opens the ledgers of the voters that are ready, which means that they follow a leader with a majority.
-// If no voter is ready, it opens the ledgers of other ready nodes.
+// readyLedgers opens the ledgers of all ready voters. A node is ready if it follows a leader that
+// has a quorum. If no voter is ready, readyLedgers falls back to ready non-voters.
 func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger, error) {
 	if problem := loadError(&r.otherLeader); errors.Is(problem, errTwoNetworks) {
-		return nil, problem // a person must first choose one network
+		return nil, problem // an operator must first choose one network
 	}
 	evidence, err := r.askPeers(ctx)
 	if err != nil {
@@ -386,37 +390,37 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 	for _, p := range r.known.newest() {
 		isVoter[p.identity(r.creds.Identity.Network)] = p.Voter
 	}
-	var voters, others []*peerledger.KnownLedger
+	var voters, nonVoters []*peerledger.KnownLedger
 	for _, address := range r.known.addresses() {
 		nodeIdentity := Identity{Network: r.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
 		answer, ok := evidence[nodeIdentity]
 		if !ok || !answer.Ready || answer.Size == 0 || len(answer.Root) != len(risk.Hash{}) {
 			continue
 		}
-		record, err := r.recordAt(ctx, address)
+		record, err := r.fetchNodeRecord(ctx, address)
 		if err != nil {
-			continue // the address is old, or the node has just stopped
+			continue // outdated address, or the node just stopped
 		}
 		delete(evidence, nodeIdentity)
-		reader := r.ledgerOf(record, risk.Head{Size: answer.Size, Root: risk.Hash(answer.Root)})
+		reader := r.openPeerLedger(record, risk.Head{Size: answer.Size, Root: risk.Hash(answer.Root)})
 		if isVoter[nodeIdentity] {
 			voters = append(voters, reader)
 		} else {
-			others = append(others, reader)
+			nonVoters = append(nonVoters, reader)
 		}
 	}
 	if len(voters) > 0 {
 		return voters, nil
 	}
-	if len(others) == 0 {
+	if len(nonVoters) == 0 {
 		return nil, errors.New("no other node is ready")
 	}
-	return others, nil
+	return nonVoters, nil
 }
 
-// recordAt asks a node for its record in the ledger. It returns only the fields that are needed to read the
-// node's ledger.
-func (r *recovery) recordAt(ctx context.Context, address nodeAddress) (*risk.PutNode, error) {
+// fetchNodeRecord asks the node at address for its membership record. It fills in only the fields
+// needed to read the node's ledger.
+func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*risk.PutNode, error) {
 	conn, err := r.peers.dial(address)
 	if err != nil {
 		return nil, err

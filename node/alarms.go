@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// alarms returns the problems of this node that a person has to solve. Each text says what to do.
+// alarms returns this node's problems that require an operator. Each message says what to do.
 func (n *Node) alarms() (list []string) {
 	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.ClosedEpochAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.hasLeft(), loadError(&n.recovery.runsTwice), loadError(&n.recovery.ahead), loadError(&n.recovery.otherLeader)} {
 		if problem != nil {
@@ -31,9 +31,10 @@ func loadError(stored *atomic.Pointer[error]) error {
 	return nil
 }
 
-// allAlarms returns the alarms for monitoring. In addition to alarms, it returns problems that people can also see in
-// other places, such as the reason why the node is not ready. Alarms about the whole network are returned only by
-// nodes of the hub, because only the hub can solve these problems.
+// allAlarms returns the alarms for monitoring. It extends n.alarms with problems that are also
+// shown elsewhere, such as the reason why the node is not ready. Network-wide alarms are included
+// only on nodes of the hub, the institution that operates the network, because only the hub can
+// resolve them.
 func (n *Node) allAlarms() []string {
 	list := n.alarms()
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {

@@ -10,23 +10,23 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// The anchor consists of small files outside the data directory. They have the last position of this node's data,
-// so that the node notices if the data directory was replaced by an older one.
+// The anchor is a set of small files outside the data directory. It records the node's last log
+// position, so that the node can detect that its data directory was replaced with an older copy.
 
-// minAnchorBytes is the disk space that must be free for the anchor.
+// minAnchorBytes is the minimum free space on the anchor's disk.
 const minAnchorBytes = 1 << 20
 
-// anchorDisk watches the free space on the anchor's disk.
+// anchorDisk monitors the free space on the anchor's disk.
 type anchorDisk struct {
 	dir       string
-	minFree   uint64 // free bytes that the anchor needs
+	minFree   uint64 // in bytes
 	free      atomic.Uint64
 	hasFailed atomic.Bool // the last write failed because the disk was full
 }
 
 func (a *anchorDisk) measure(readFreeBytes func(string) (uint64, error)) error {
 	freeBytes, err := readFreeBytes(a.dir)
-	if errors.Is(err, os.ErrNotExist) { // the first start creates the directory later
+	if errors.Is(err, os.ErrNotExist) { // the directory is created later, at first start
 		freeBytes, err = a.minFree, nil
 	}
 	if err == nil {
@@ -43,13 +43,14 @@ func (a *anchorDisk) fullError() error {
 	return nil
 }
 
-// isDiskFull reports whether an error means that the disk is full.
+// isDiskFull reports whether err indicates a full disk or an exceeded quota.
 func isDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// replaceOrOverwrite replaces a file. If the disk has no space for a new file, it overwrites the old file. If the
-// process is killed during this, the anchor is damaged, and this node must be rebuilt from the other nodes.
+// replaceOrOverwrite replaces a file atomically. If the disk has no room for a temporary file, it
+// overwrites the file in place. A crash during the overwrite damages the anchor, and the node must
+// then be rebuilt from its peers.
 func replaceOrOverwrite(path string, data []byte) error {
 	err := env.WriteFile(path, data)
 	if err == nil || !isDiskFull(err) {

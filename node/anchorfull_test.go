@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Before a node votes, it must write the term of the election to its anchor (files outside the data directory
-// with the last position of the node's data). So this write must succeed even if the disk is full.
+// Before a node votes, it must record the raft term in its anchor, a set of files outside the data
+// directory. That write must succeed even on a full disk.
 func TestAnchorIsWrittenOnAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64k"); err != nil {
@@ -32,9 +32,9 @@ func TestAnchorIsWrittenOnAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(path); err != nil || string(text) != "the text of today" {
-		t.Errorf("%q (%v)", text, err)
+		t.Errorf("got %q, %v; want the new text", text, err)
 	}
 	if err := replaceOrOverwrite(filepath.Join(dir, "new"), []byte("x")); !isDiskFull(err) {
-		t.Errorf("a new file on the full disk: %v", err)
+		t.Errorf("creating a file: got %v, want a disk-full error", err)
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// base has the fields that all parts of a node use. They do not change while the node is open.
+// base holds the fields shared by all components of a node. They are not reassigned while the node
+// is open.
 type base struct {
 	cfg     Config
 	env     Environment
@@ -20,24 +21,24 @@ type base struct {
 	log     *slog.Logger
 	now     func() time.Time
 	creds   *Credentials
-	gate    consensus.Gate // cuts the node's connections in tests
+	gate    consensus.Gate // lets tests cut the node's connections
 	peers   *peers
 	data    *dataDir
 
-	closing chan struct{} // closed when the node ends; running calls must then end
-	abandon atomic.Bool   // this node must end as if it was killed
-	fatal   chan error    // holds one error: the reason why the node must stop
+	closing chan struct{} // closed on shutdown, to end running calls
+	abandon atomic.Bool   // shut down as if the process were killed
+	fatal   chan error    // receives the error that stops the node
 }
 
-// stopIfTooOld stops the node if its program is too old for the data that the other nodes send. If the node did not
-// stop, they would send the same data again and again.
+// stopIfTooOld stops the node if err says that this binary is too old for the data that its peers
+// send. Otherwise the peers would resend that data forever.
 func (b *base) stopIfTooOld(err error) {
 	if _, tooOld := errors.AsType[*risk.TooOldError](err); tooOld {
 		b.stop(err)
 	}
 }
 
-// stop stops the node. Only the first reason counts.
+// stop asks the node to shut down. Only the first error is kept.
 func (b *base) stop(err error) {
 	select {
 	case b.fatal <- err:

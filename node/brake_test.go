@@ -34,13 +34,13 @@ rules:
 	return head.Last
 }
 
-// advanceClock sets the clock to a later time. The node's data still counts as up to date.
+// advanceClock moves the clock forward without making the node's data stale.
 func (node *testNode) advanceClock(duration time.Duration) {
 	node.at = node.at.Add(duration)
 	node.checker.SetFresh(node.at)
 }
 
-// checkPayment returns the node's answer to a check of a payment.
+// checkPayment checks a payment and returns the node's answer.
 func (node *testNode) checkPayment(amount int64, subjects ...*apiv1.Subject) *apiv1.CheckResponse {
 	node.t.Helper()
 	answer, err := node.features.checkService().Answer(node.t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: amount, Currency: "CNY", Phase: "in"}, Subjects: subjects}, node.creds.Identity)
@@ -65,14 +65,16 @@ func (node *testNode) expectBrakeCounts(payments, stopped uint64) {
 		node.t.Fatal(err)
 	}
 	if got.State != "watching" || got.Payments != payments || got.Stopped != stopped {
-		node.t.Errorf("the brake is %s and has counted %d payments and %d payers that were stopped, want %d and %d", got.State, got.Payments, got.Stopped, payments, stopped)
+		node.t.Errorf("got state %s, %d payments, %d stopped payers; want watching, %d, %d", got.State, got.Payments, got.Stopped, payments, stopped)
 	}
 }
 
-// If a new rule set stops many usual payers, the brake makes its rules run as in the previous set. A
-// caller could misuse this with checks of payments that do not exist. Here a caller invents 50,000
-// payers with their devices. Each of them makes a payment that is allowed, and a payment that only the
-// new rule set denies. The brake must ignore all these payments.
+// The brake is a safety mechanism: if a new rule set stops many regular payers, the brake reverts
+// the offending rules to the previous set. A caller could try to trigger the brake with fake
+// payments.
+//
+// Here a caller invents 50,000 payers and devices. Each payer makes one allowed payment, and one
+// payment that only the new rule set denies. The brake must ignore all of them.
 func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
@@ -88,7 +90,7 @@ func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
 			subjects = append(subjects, newShop(n%500))
 		}
 		if a, b := node.checkPayment(50, subjects...).Advice, node.checkPayment(500, subjects...).Advice; a != "allow" || b != "deny" {
-			t.Fatalf("payer %d: %s and %s", n, a, b)
+			t.Fatalf("payer %d: got %s and %s, want allow and deny", n, a, b)
 		}
 	}
 	node.expectBrakeCounts(0, 0)
@@ -101,13 +103,13 @@ func TestMadeUpPaymentsDoNotTriggerTheBrake(t *testing.T) {
 		t.Errorf("the rules %v are braked", braked)
 	}
 	node.advanceClock(time.Hour)
-	node.activateLimit(40) // from now on, the invented payers have earlier payments
+	node.activateLimit(40) // the fake payers now have a history
 	node.checkPayment(50, newPayer(1_000_000), newShop(1))
 	node.expectBrakeCounts(1, 1)
 }
 
-// When the node answered a check, the brake made a rule run as in the previous set. If an auditor
-// names this rule, Historical must return the same answer from the ledger.
+// The brake had reverted a rule when the node answered a check. Given the name of that rule, an
+// auditor must be able to reproduce the answer from the ledger.
 func TestHistoricalReproducesBrakedRules(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
@@ -140,8 +142,8 @@ func TestHistoricalReproducesBrakedRules(t *testing.T) {
 	}
 }
 
-// Rule set 3 was active only at the bank, and set 2 everywhere else. The brake can make rules of set 3
-// run as in set 1.
+// Rule set 3 is active only at the bank, and set 2 everywhere else. The brake can revert rules of
+// set 3 to set 1.
 func TestHistoricalReproducesAStagedRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)

@@ -139,7 +139,7 @@ func (c *checkpoints) run(ctx context.Context) error {
 			c.log.Error("alarm", "error", fmt.Errorf("checkpoint: %w", err))
 		}
 	}
-	c.cosigned.at = time.Time{} // so that the last one is saved at once
+	c.cosigned.savedAt = time.Time{} // so that the last one is saved at once
 	if err := c.saveCosigned(c.newest.Load()); err != nil {
 		c.log.Warn("the cosignatures could not be saved for the next start", "error", err)
 	}
@@ -257,9 +257,9 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 	replies := c.askAll(ctx, head, cosigners)
 	head.complete = len(replies) == len(cosigners)
 	if hasConflict(replies) {
-		replies = append(replies, c.askAll(ctx, head, c.withoutAsked(cosigners, votersOf(nodes)))...)
+		replies = append(replies, c.askAll(ctx, head, c.withoutAsked(cosigners, filterVoters(nodes)))...)
 	}
-	against, voters := 0, len(votersOf(nodes))
+	against, voters := 0, len(filterVoters(nodes))
 	for _, r := range replies {
 		switch {
 		case r.line != "" && r.node.Institution != c.creds.Identity.Institution:

@@ -13,11 +13,12 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// cleanBackupFile is the name of the backup from which Clean writes the new data.
+// cleanBackupFile is the name of the temporary backup from which Clean rebuilds the data.
 const cleanBackupFile = "cleaning.backup"
 
-// Clean writes the data of a stopped node to new files, so that no file contains deleted data any more. For the next
-// start, this is like [Restore]. If Clean is interrupted, it must be called again.
+// Clean rewrites a stopped node's data into new files, so that deleted data no longer remains on
+// disk. The node then starts as it does after [Restore]. If Clean is interrupted, it must be run
+// again.
 func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 	file := filepath.Join(cfg.Data, cleanBackupFile)
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
@@ -33,7 +34,7 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 	if err := requireSpaceToUnpack(backup, cfg.Data); err != nil {
 		return info, fmt.Errorf("data: %w", err)
 	}
-	// If the process ends from here on, the next call continues with the complete backup.
+	// After a crash from here on, the next call resumes from the complete backup.
 	if err := removeData(&cfg); err != nil {
 		return info, err
 	}
@@ -43,7 +44,7 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 	return info, os.Remove(file)
 }
 
-// writeCleanBackup writes the backup. The file gets its final name only when it is complete.
+// writeCleanBackup writes the backup atomically.
 func writeCleanBackup(ctx context.Context, cfg *Config, file string) error {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -71,9 +72,9 @@ func writeCleanBackup(ctx context.Context, cfg *Config, file string) error {
 	return durable.SyncDir(cfg.Data)
 }
 
-// requireMajorityWithout returns an error if the other voters are no majority without this node. A cleaned
-// node starts without a vote, and needs a majority of the others to get its vote back.
-func requireMajorityWithout(s *store.Store, node string) error {
+// requireMajorityWithout returns an error if the other voters do not form a majority without this
+// node. A cleaned node restarts as a non-voter, and only a majority can promote it again.
+func requireMajorityWithout(s *store.Store, nodeID string) error {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return err
@@ -82,7 +83,7 @@ func requireMajorityWithout(s *store.Store, node string) error {
 	for _, n := range nodes {
 		if n.Suffrage == risk.Voter {
 			voters++
-			hasVote = hasVote || n.Node.String() == node
+			hasVote = hasVote || n.Node.String() == nodeID
 		}
 	}
 	if hasVote && voters < 3 {

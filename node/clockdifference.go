@@ -8,47 +8,49 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// correctedNow returns the time of this node's clock. If the clock is known to be wrong, the time is corrected.
+// correctedNow returns the current time, corrected for any known error of the local clock.
 func (c *clocks) correctedNow() time.Time { return c.now().Add(-time.Duration(c.aheadNanos.Load())) }
 
-// countCompared returns the number of clocks that were compared last.
+// countCompared returns the number of clocks in the last comparison.
 func (c *clocks) countCompared() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.comparedCount
 }
 
-// differingClock returns the name of another voter, and the time by which its clock is ahead of this node's clock. It
-// returns an empty name if the two clocks agree, if no other clock is known, or if several are known.
-func (c *clocks) differingClock(now time.Time) (other string, ahead time.Duration) {
+// differingClock applies when exactly one other voter's clock is known and it disagrees with the
+// local clock. It then returns that voter's name and how far its clock is ahead. In all other cases
+// the name is empty.
+func (c *clocks) differingClock(now time.Time) (peerName string, ahead time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	count := 0
 	for _, voter := range c.voterClocks {
 		reading, ok := c.readings[voter]
-		if since := now.Sub(reading.at); ok && since >= 0 && since < maxReadingAge {
+		if age := now.Sub(reading.at); ok && age >= 0 && age < maxReadingAge {
 			count++
-			other, ahead = voter.name, reading.ahead
+			peerName, ahead = voter.name, reading.ahead
 		}
 	}
 	if count != 1 || ahead.Abs() <= maxClockDifference {
 		return "", 0
 	}
-	return other, ahead
+	return peerName, ahead
 }
 
-// twoClocksAlarm returns an alarm if only two clocks are known and they differ, because it is unknown which of them is
-// wrong.
+// twoClocksAlarm returns an alarm if only two clocks are known and they disagree. Without a third
+// clock, the node cannot tell which is wrong.
 func (c *clocks) twoClocksAlarm() []string {
-	other, ahead := c.differingClock(c.now())
-	if other == "" {
+	peerName, ahead := c.differingClock(c.now())
+	if peerName == "" {
 		return nil
 	}
 	return []string{fmt.Sprintf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; set both by NTP",
-		c.cfg.Name, other, ahead.Abs().Round(time.Second))}
+		c.cfg.Name, peerName, ahead.Abs().Round(time.Second))}
 }
 
-// explainTimeError adds to an error about the time of a command which clock is probably wrong.
+// explainTimeError adds a hint about the clock that is probably wrong, if err rejects a command as
+// too old or too new.
 func (c *clocks) explainTimeError(err error, signed *risk.Signed) error {
 	refusal, ok := errors.AsType[*risk.Error](err)
 	if !ok || refusal.Kind != risk.TooOld && refusal.Kind != risk.TooNew {

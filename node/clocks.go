@@ -8,41 +8,41 @@ import (
 	"time"
 )
 
-// maxClockDifference is the maximum difference between the clock of a node and the clocks of the other nodes. With a
-// wrong clock, a node could ignore a listing, because the listing seems to have expired or not to be in force yet.
+// maxClockDifference is the maximum tolerated clock skew between nodes. A node with a wrong clock
+// could ignore a blacklist entry that appears to have expired or not to have started.
 const maxClockDifference = 30 * time.Second
 
 const (
-	maxReadingAge = 10 * time.Second // older readings of a clock do not count
-	maxVotersAge  = time.Second      // the list of voters is read again after this time
+	maxReadingAge = 10 * time.Second // older clock readings are ignored
+	maxVotersAge  = time.Second      // how long the list of voters is cached
 )
 
-// clocks compares the clocks of the voters. Each node sends a request to the leader several times a
-// second, with the time of its clock. The leader answers with the median of the voters' clocks. It does not
-// answer with its own time, because its clock can be wrong.
+// clocks detects clock skew. Every node sends its current time to the leader several times a
+// second. The leader replies with the median of the voters' clocks rather than its own time,
+// because its own clock may be wrong.
 type clocks struct {
 	*base
 	voters func() []knownVoter
 
 	wrong      atomic.Pointer[error] // alarm: this node's clock is wrong
-	aheadNanos atomic.Int64          // ns by which this clock is ahead; 0 if right or unknown
+	aheadNanos atomic.Int64          // how far this clock is ahead; 0 if correct or unknown
 
 	mu            sync.Mutex
 	readings      map[clockOwner]clockReading
 	voterClocks   []clockOwner // all other voters
-	votersAt      time.Time    // time when the voters were looked up
+	votersAt      time.Time    // when voterClocks was last refreshed
 	comparedCount int          // number of clocks in the last comparison
 }
 
 type clockOwner struct{ institution, name string }
 
-// clockReading is a comparison of another node's clock with the clock of the leader.
+// clockReading is one measurement of another node's clock, taken by the leader.
 type clockReading struct {
-	ahead time.Duration // ahead of the leader's clock
-	at    time.Time     // time of the leader's clock when it was compared
+	ahead time.Duration // offset from the leader's clock
+	at    time.Time     // leader's time at the measurement
 }
 
-// record records the time of another node's clock. now is the time of this node's clock at the same moment.
+// record notes that another node's clock showed otherTime when the local clock showed now.
 func (c *clocks) record(from clockOwner, otherTime, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,12 +52,12 @@ func (c *clocks) record(from clockOwner, otherTime, now time.Time) {
 	c.readings[from] = clockReading{otherTime.Sub(now), now}
 }
 
-// medianAhead returns the time by which the median of the voters' clocks is ahead of this node's clock. If only two
-// clocks are known, this node's clock counts as the median.
+// medianAhead returns how far the median of the voters' clocks is ahead of the local clock. If only
+// two clocks are known, the result is zero.
 func (c *clocks) medianAhead(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if since := now.Sub(c.votersAt); since < 0 || since >= maxVotersAge {
+	if age := now.Sub(c.votersAt); age < 0 || age >= maxVotersAge {
 		c.voterClocks, c.votersAt = c.voterClocks[:0], now
 		for _, voter := range c.voters() {
 			c.voterClocks = append(c.voterClocks, clockOwner{voter.record.Institution, voter.record.Name})
@@ -66,7 +66,7 @@ func (c *clocks) medianAhead(now time.Time) time.Duration {
 	differences := []time.Duration{0}
 	for _, voter := range c.voterClocks {
 		reading, ok := c.readings[voter]
-		if since := now.Sub(reading.at); ok && since >= 0 && since < maxReadingAge {
+		if age := now.Sub(reading.at); ok && age >= 0 && age < maxReadingAge {
 			differences = append(differences, reading.ahead)
 		}
 	}
@@ -74,8 +74,8 @@ func (c *clocks) medianAhead(now time.Time) time.Duration {
 	return medianNearZero(differences)
 }
 
-// medianNearZero returns the median of a list. If the number of values is even, there are two middle values, and it
-// returns the one that is closer to zero.
+// medianNearZero returns the median of list. If there are two middle values, it returns the value
+// closer to zero.
 func medianNearZero(list []time.Duration) time.Duration {
 	slices.Sort(list)
 	low, high := list[(len(list)-1)/2], list[len(list)/2]
@@ -88,19 +88,20 @@ func medianNearZero(list []time.Duration) time.Duration {
 // commonTime returns the median of the voters' clocks, which the leader sends to the other nodes.
 func (c *clocks) commonTime() commonTime {
 	now := c.now()
-	at := now.Add(c.medianAhead(now))
-	return commonTime{at, c.countCompared()}
+	median := now.Add(c.medianAhead(now))
+	return commonTime{median, c.countCompared()}
 }
 
-// commonTime is the median of several clocks. It is zero if the leader has an older program that does not compare
-// clocks.
+// commonTime is the median of several clocks. It is zero if the leader runs an older release that
+// does not compare clocks.
 type commonTime struct {
 	at     time.Time
 	clocks int // number of compared clocks
 }
 
-// compareWithLeader reports whether this node's clock agrees with the time in the leader's answer. If not, it raises an
-// alarm. requestedAt and answeredAt are the times of this node's clock before and after the request.
+// compareWithLeader reports whether the local clock agrees with the time in the leader's response,
+// and raises an alarm if it does not. requestedAt and answeredAt are the local times before and
+// after the request.
 func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredAt time.Time) bool {
 	ahead := time.Duration(0)
 	switch {
@@ -124,11 +125,11 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	if leaderTime.clocks == 2 {
 		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, answers carry the stale advice", ahead.Abs().Round(time.Second), relation)
 	}
-	// With only two clocks, it is unknown which of them is wrong. A new leader knows only two clocks at first. So an
-	// earlier result with three clocks remains valid, unless the new difference contradicts it.
-	if known := time.Duration(c.aheadNanos.Load()); leaderTime.clocks > 2 {
+	// Two clocks cannot show which is wrong, and a new leader initially knows only two. So keep an
+	// earlier result based on three clocks, unless the new measurement contradicts it.
+	if previous := time.Duration(c.aheadNanos.Load()); leaderTime.clocks > 2 {
 		c.aheadNanos.Store(int64(ahead))
-	} else if (known - ahead).Abs() > maxClockDifference {
+	} else if (previous - ahead).Abs() > maxClockDifference {
 		c.aheadNanos.Store(0)
 	}
 	if c.wrong.Swap(&err) == nil {

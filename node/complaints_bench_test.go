@@ -7,19 +7,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkDisputed is like [BenchmarkListed], but there is an open complaint about each listing.
+// BenchmarkDisputed is like [BenchmarkListed], but every listing has an open complaint.
 func BenchmarkDisputed(b *testing.B) {
 	node, firstListings := newNodeWithListings(b)
 	empty := risk.NewBody(nil)
 	for n, first := range firstListings {
-		p, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
+		params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
 		for i := range min(risk.MaxItems, benchListed-n*risk.MaxItems) {
 			id := risk.ID{1}
 			binary.BigEndian.PutUint64(id[8:], uint64(n*risk.MaxItems+i))
-			p.Filings = append(p.Filings, risk.Filing{Listing: risk.ListingID{Leaf: first.Leaf, Item: uint16(i)}, Complaint: id, Ground: risk.WrongFacts})
+			params.Filings = append(params.Filings, risk.Filing{Listing: risk.ListingID{Leaf: first.Leaf, Item: uint16(i)}, Complaint: id, Ground: risk.WrongFacts})
 			items, bodies = append(items, risk.Item{Op: risk.ItemWords, Commitment: empty.Commit()}), append(bodies, empty)
 		}
-		node.command(node.hub, p, items, bodies)
+		node.command(node.hub, params, items, bodies)
 	}
 	node.restoreFromBackup(b)
 	listed, clean := node.listedBatches(), node.batches(false)

@@ -14,45 +14,47 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a machine is copied together with its data and certificate, the same node runs twice. The other nodes can connect
-// only to the machine at the address in the node's record. If the copy were elected, nobody could reach the leader. So
-// if a message comes from another address, this node asks the machine at the recorded address whether this machine also
-// uses the other address. If not, this node refuses raft messages from the other address. A copy that uses the same
-// address is recognised in another way; see twice.go.
+// If a machine is cloned with its data and certificate, the same node runs twice. Peers connect
+// only to the address in the node's membership record, so they cannot reach the clone. If the clone
+// were elected, the leader would be unreachable.
+//
+// So when a node claims a different address than its record, we ask the machine at the recorded
+// address whether it uses the new address too. If it does not, we reject raft messages from the new
+// address. See twice.go for clones that claim the same address.
 
-// copies has data about nodes that perhaps run twice.
+// copies tracks nodes that may be running twice.
 type copies struct {
 	mu            sync.Mutex
-	sightings     map[sighting]*addressCheck // by server and unexpected address
-	runningChecks int                        // number of address checks that are running
+	addressChecks map[claimedAddress]*addressCheck
+	runningChecks int // address checks in progress
 
 	histories map[risk.ID]*processHistory // by node; see twice.go
-	moments   atomic.Uint64               // see nextMoment
+	moments   atomic.Uint64               // logical clock; see nextMoment
 }
 
-// sighting is a server that uses another address than its record has.
-type sighting struct{ server, address string }
+// claimedAddress is a raft server id and the unexpected address that the server claims.
+type claimedAddress struct{ server, address string }
 
 type addressCheck struct {
-	isRunning     bool // the node at the recorded address is being asked
+	isRunning     bool // a request to the recorded address is in flight
 	finishedAt    time.Time
 	lastMessageAt time.Time // time of the server's last message
 	isAccepted    bool      // messages from this address are accepted
-	refusal       error     // reason why messages are not accepted
+	refusal       error     // why messages are rejected
 	isReported    bool      // the alarm was raised
 }
 
 const (
 	copyCheckInterval = 2 * time.Second
 	copyAlarmDuration = 30 * time.Second
-	maxSightings      = 64
-	maxAddressChecks  = 8 // at once, because a peer can claim any address
+	maxAddressClaims  = 64
+	maxAddressChecks  = 8 // concurrent checks; a peer can claim any address
 )
 
 var errAddressUnverified = errors.New("it uses another address than its record has, and the node at the recorded address has not answered yet")
 
-// placementError returns an error if this node must not accept raft messages from a peer, because the peer may be a
-// copy of another node. It must not block.
+// placementError returns an error if a peer may be a clone, in which case its raft messages are
+// rejected. It must not block.
 func (r *replication) placementError(peer consensus.Peer, server consensus.Server, address string) error {
 	if server.Address != address {
 		if err := r.addressError(server.ID, address); err != nil {
@@ -62,20 +64,20 @@ func (r *replication) placementError(peer consensus.Peer, server consensus.Serve
 	return r.duplicateError(peer, server.ID)
 }
 
-// addressError is called for a server that uses another address than its record has. It returns an error if messages
-// from this address must not be accepted.
+// addressError returns an error if messages from a server's unexpected address must be rejected. It
+// returns the cached result, and refreshes it in the background.
 func (r *replication) addressError(server, address string) error {
 	c := &r.copies
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	key := sighting{server, address}
-	check := c.sightings[key]
+	key := claimedAddress{server, address}
+	check := c.addressChecks[key]
 	if check == nil {
-		if c.sightings == nil || len(c.sightings) >= maxSightings {
-			c.sightings = map[sighting]*addressCheck{}
+		if c.addressChecks == nil || len(c.addressChecks) >= maxAddressClaims {
+			c.addressChecks = map[claimedAddress]*addressCheck{}
 		}
 		check = &addressCheck{refusal: errAddressUnverified}
-		c.sightings[key] = check
+		c.addressChecks[key] = check
 	}
 	now := time.Now()
 	check.lastMessageAt = now
@@ -90,7 +92,7 @@ func (r *replication) addressError(server, address string) error {
 	return check.refusal
 }
 
-func (r *replication) checkAddress(key sighting, check *addressCheck) {
+func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
 	refusal := r.askRecordedAddress(key)
 	r.copies.mu.Lock()
 	defer r.copies.mu.Unlock()
@@ -102,10 +104,10 @@ func (r *replication) checkAddress(key sighting, check *addressCheck) {
 	}
 }
 
-// askRecordedAddress asks the node at the recorded address whether it also uses the other address. If the node does not
-// use the other address, askRecordedAddress returns an error. An older program does not return its address, so its
-// messages are accepted.
-func (r *replication) askRecordedAddress(key sighting) error {
+// askRecordedAddress asks the node at the recorded address for its raft address, and returns an
+// error unless it matches the claimed address. Older releases do not report their address, so their
+// claims are accepted.
+func (r *replication) askRecordedAddress(key claimedAddress) error {
 	id, _, err := splitServer(key.server)
 	if err != nil {
 		return err
@@ -135,14 +137,13 @@ func (r *replication) askRecordedAddress(key sighting) error {
 	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor. The other nodes ignore it", record.Name, answer.Raft, key.address, key.address)
 }
 
-// alarms returns the recent alarms about nodes that run twice. There can be one alarm about the two addresses of a
-// node, and one about its two processes. If there are both, it returns only the first, because they have the same
-// cause.
+// alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address
+// and by its process id, only the address alarm is returned.
 func (c *copies) alarms() (list []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasAddressAlarm := map[risk.ID]bool{}
-	for key, check := range c.sightings {
+	for key, check := range c.addressChecks {
 		if check.isReported && !check.isAccepted && time.Since(check.lastMessageAt) < copyAlarmDuration {
 			list = append(list, check.refusal.Error())
 			node, _, _ := splitServer(key.server) // cannot fail, because raft knows the server

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// restart returns the node after a restart. It cannot reach any other node.
+// restart simulates a restart of m while all other nodes are down.
 func (m *Member) restart(state *testNode) *Member {
 	restarted := &Member{Record: m.Record, checkpoints: newCheckpoints(m.base, newRecovery(m.base, nil, nil), nil, nil, m.key)}
 	restarted.ask = func(context.Context, *risk.PutNode, []byte) (*apiv1.CosignResponse, error) {
@@ -30,14 +30,14 @@ func TestCosignaturesSurviveARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if cosigners := restarted.verifyCheckpoint(t); len(cosigners) != 3 {
-		t.Errorf("after a restart the checkpoint names %v", cosigners)
+		t.Errorf("after a restart: got cosigners %v, want 3", cosigners)
 	}
 
 	text, err := os.ReadFile(member.cosignedPath())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, damaged := range map[string][]byte{"a file without its end": text[:len(text)-9], "an empty file": nil, "a file with another text": []byte("x\n")} {
+	for name, damaged := range map[string][]byte{"a truncated file": text[:len(text)-9], "an empty file": nil, "a file with garbage": []byte("x\n")} {
 		if err := os.WriteFile(member.cosignedPath(), damaged, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestCosignaturesSurviveARestart(t *testing.T) {
 			t.Errorf("with %s: %v", name, err)
 		}
 		if cosigners := restarted.verifyCheckpoint(t); len(cosigners) > 2 {
-			t.Errorf("with %s: the checkpoint names %v", name, cosigners)
+			t.Errorf("with %s: got cosigners %v, want at most 2", name, cosigners)
 		}
 	}
 }

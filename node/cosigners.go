@@ -9,31 +9,32 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// In each round, a node asks some other nodes to sign its newest checkpoint (the size and root hash of its ledger).
-// Signatures of two other institutions are enough to prove later that a leader has given a command a wrong time. So a
-// node asks only a few nodes in each round, even in a large network.
+// In each round, a node asks other nodes to cosign its latest checkpoint, which is the size and
+// root hash of its ledger. Cosignatures from two other institutions suffice to prove later that a
+// leader gave a command a false timestamp. So a node asks only a few peers per round, even in a
+// large network.
 const (
-	// maxAskedInTurn is the maximum number of nodes that a node asks in a round. It asks the nodes that come next in
-	// the order of their ids, and begins after itself. So each node is asked about as often as it asks.
+	// maxAskedInTurn is the number of peers asked per round. Peers are chosen round-robin in id
+	// order, starting after the asking node, so the load is spread evenly.
 	maxAskedInTurn = 8
-	// maxAskedVoters is the maximum number of voters that a voter asks in addition. Other nodes do not ask additional
-	// voters. Otherwise, voters would get more requests in a larger network.
+	// maxAskedVoters is the number of additional voters that a voter asks per round. Non-voters ask
+	// no additional voters, so the load on voters does not grow with the network.
 	maxAskedVoters = 8
-	// maxServedCosigners is the maximum number of cosignatures in a checkpoint that the node serves to others. The
-	// library that many programs use to read checkpoints, golang.org/x/mod/sumdb/note, accepts at most 100 signatures.
-	// Other parties can add the rest.
+	// maxServedCosigners is the maximum number of cosignatures in a served checkpoint. The common
+	// parser, golang.org/x/mod/sumdb/note, accepts at most 100 signatures, and this limit leaves
+	// room for third parties to add theirs.
 	maxServedCosigners = 60
 )
 
-// cosignersToAsk returns the nodes to ask in this round. For a voter, other voters come first, so that a
-// voter with a different ledger is found before it becomes the leader.
+// cosignersToAsk returns the nodes to ask in this round. A voter asks other voters first, so that a
+// voter with a diverged ledger is detected before it becomes leader.
 func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.PutNode) {
 	ring := slices.SortedFunc(slices.Values(nodes), func(a, b *risk.PutNode) int { return bytes.Compare(a.Node[:], b.Node[:]) })
 	last := c.lastAsked
 	if last.IsZero() {
 		last = c.id
 	}
-	voters := votersOf(ring)
+	voters := filterVoters(ring)
 	if slices.ContainsFunc(voters, func(r *risk.PutNode) bool { return r.Node == c.id }) {
 		cosigners = nextInRing(last, c.withoutAsked(nil, voters), maxAskedVoters)
 	}
@@ -44,47 +45,47 @@ func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.P
 	return append(cosigners, inTurn...)
 }
 
-// nextInRing returns at most limit nodes that come after last in the order of their ids. After the highest id, it
-// continues with the lowest id.
+// nextInRing returns up to limit nodes that follow last in id order, wrapping around at the end.
 func nextInRing(last risk.ID, ring []*risk.PutNode, limit int) []*risk.PutNode {
-	from, found := slices.BinarySearchFunc(ring, last, func(r *risk.PutNode, id risk.ID) int { return bytes.Compare(r.Node[:], id[:]) })
+	start, found := slices.BinarySearchFunc(ring, last, func(r *risk.PutNode, id risk.ID) int { return bytes.Compare(r.Node[:], id[:]) })
 	if found {
-		from++
+		start++
 	}
-	return slices.Concat(ring[from:], ring[:from])[:min(limit, len(ring))]
+	return slices.Concat(ring[start:], ring[:start])[:min(limit, len(ring))]
 }
 
-func votersOf(nodes []*risk.PutNode) []*risk.PutNode {
+func filterVoters(nodes []*risk.PutNode) []*risk.PutNode {
 	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Suffrage != risk.Voter })
 }
 
-// withoutAsked returns nodes, but without this node and without the cosigners that were selected already.
+// withoutAsked returns a copy of nodes without this node and without the cosigners already
+// selected.
 func (c *checkpoints) withoutAsked(cosigners, nodes []*risk.PutNode) []*risk.PutNode {
 	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Node == c.id || slices.Contains(cosigners, r) })
 }
 
-// hasConflict reports whether any node has a different ledger. If so, the caller asks all voters, because a
-// node only stops signing if a majority of the voters contradicts it.
+// hasConflict reports whether any reply shows a different ledger. If so, the caller asks all
+// voters, because a node stops signing only if a majority of voters contradicts it.
 func hasConflict(replies []cosignerReply) bool {
 	return slices.ContainsFunc(replies, func(r cosignerReply) bool { return r.conflict != nil })
 }
 
-// selectLines selects the cosignatures for a served checkpoint: the cosignature of this node, and at most
-// maxServedCosigners of other nodes. It first takes the newest cosignature of each institution, because a proof needs
-// signatures of several institutions. Then it takes the newest of the remaining cosignatures.
+// selectLines chooses the signature lines to serve: this node's own line, and up to
+// maxServedCosigners others. It first picks the newest line of each institution, because a proof
+// needs several institutions. It then fills up with the newest remaining lines.
 func selectLines(lines map[risk.ID]cosignerLine, self risk.ID) map[risk.ID]cosignerLine {
 	newest := slices.SortedFunc(maps.Keys(lines), func(a, b risk.ID) int {
 		return cmp.Or(lines[b].at.Compare(lines[a].at), bytes.Compare(a[:], b[:]))
 	})
-	institutions := map[string]bool{}
+	seenInstitutions := map[string]bool{}
 	var preferred, remaining []risk.ID
 	for _, id := range newest {
 		switch institution := lines[id].institution; {
 		case id == self:
-		case institutions[institution]:
+		case seenInstitutions[institution]:
 			remaining = append(remaining, id)
 		default:
-			institutions[institution] = true
+			seenInstitutions[institution] = true
 			preferred = append(preferred, id)
 		}
 	}

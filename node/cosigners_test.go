@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// verifyCheckpoint verifies the node's signature on its checkpoint, and returns the names of the nodes that have
-// cosigned it.
+// verifyCheckpoint verifies the node's signature on its checkpoint, and returns the names of the
+// cosigners.
 func (m *Member) verifyCheckpoint(t *testing.T) (cosigners []string) {
 	t.Helper()
 	key, err := ledger.NewVerifier(crowdOrigin, m.Record.LogKey.Bytes[:])
@@ -36,7 +36,7 @@ func (m *Member) verifyCheckpoint(t *testing.T) (cosigners []string) {
 }
 
 func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
-	t.Parallel() // the test mostly waits for the disk
+	t.Parallel() // the test is I/O bound
 	for _, nodes := range []int{10, 100, 300} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			const rounds, voters = 3, 5
@@ -61,25 +61,25 @@ func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
 	}
 }
 
-// While there are no new commands, the checkpoint does not change, and in the end every node has cosigned it. The
-// node must not serve all these signatures, because readers accept at most 100.
-func TestCheckpointHasAtMostTheSignaturesThatReadersAccept(t *testing.T) {
+// Without new commands, the checkpoint stays the same, and eventually every node cosigns it. The
+// node must not serve all of the signatures, because parsers accept at most 100.
+func TestCheckpointLimitsItsSignatures(t *testing.T) {
 	t.Parallel()
 	crowd := NewCrowd(t, 120, 3)
 	member := crowd.Members[7]
-	asked := map[risk.ID]bool{}
+	cosigned := map[risk.ID]bool{}
 	for range 20 {
 		crowd.at = crowd.at.Add(recosignAfter + time.Second)
 		if err := member.runRound(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		for id := range member.newest.Load().lines {
-			asked[id] = true
+			cosigned[id] = true
 		}
 		member.verifyCheckpoint(t)
 	}
-	if len(asked) != len(crowd.Members) {
-		t.Errorf("in %d rounds, %d of %d nodes have cosigned", 20, len(asked), len(crowd.Members))
+	if len(cosigned) != len(crowd.Members) {
+		t.Errorf("in %d rounds, %d of %d nodes have cosigned", 20, len(cosigned), len(crowd.Members))
 	}
 	if cosigners := member.verifyCheckpoint(t); len(cosigners) != 1+maxServedCosigners || !slices.Contains(cosigners, peerledger.CosignerName(crowdOrigin, member.id)) {
 		t.Errorf("%d cosigned: %v", len(cosigners), cosigners)
@@ -111,7 +111,7 @@ func TestSelectedCosignaturesCoverAllInstitutions(t *testing.T) {
 	}
 }
 
-// A node is asked again only after all other nodes were asked.
+// Cosigners are asked round-robin.
 func TestCosignersAreAskedInTurn(t *testing.T) {
 	var records []*risk.PutNode
 	for i := range 50 {
@@ -129,12 +129,12 @@ func TestCosignersAreAskedInTurn(t *testing.T) {
 			t.Fatalf("request %d goes to %s", i, id)
 		}
 	}
-	// The order stays the same if one node leaves and another one joins.
+	// The order is stable when one node leaves and another joins.
 	next := order[0]
 	records = slices.DeleteFunc(records, func(r *risk.PutNode) bool { return r.Node == c.lastAsked })
 	records = append(records, &risk.PutNode{Node: risk.ID{0, 0, 1}, Suffrage: risk.NonVoter})
 	if cosigners := c.cosignersToAsk(records); cosigners[0].Node != next {
-		t.Errorf("%s was asked, want %s", next, cosigners[0].Node)
+		t.Errorf("want %s to be asked next, got %s", next, cosigners[0].Node)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestVotersAlsoAskOtherVoters(t *testing.T) {
 	for range 19 {
 		cosigners := c.cosignersToAsk(records)
 		if len(cosigners) != maxAskedVoters+maxAskedInTurn {
-			t.Fatalf("%d nodes are asked", len(cosigners))
+			t.Fatalf("got %d cosigners, want maxAskedVoters+maxAskedInTurn", len(cosigners))
 		}
 		for i, r := range cosigners {
 			if asked[r.Node] = true; i < maxAskedVoters && r.Suffrage != risk.Voter {
@@ -162,12 +162,12 @@ func TestVotersAlsoAskOtherVoters(t *testing.T) {
 	}
 }
 
-// A node whose ledger differs from the voters' ledger must stop signing, although it asks only a few other nodes. It
-// must also stop if most nodes without a vote have the same wrong ledger.
+// A node whose ledger differs from the voters' ledger must stop signing, even though it asks only a
+// few peers. This must also hold if most non-voters share its wrong ledger.
 func TestDivergedNodesStopSigning(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ diverged, rounds int }{
-		"one node": {1, 1}, "most nodes without a vote": {40, 5},
+		"one node": {1, 1}, "most non-voters": {40, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const voters = 5
@@ -176,7 +176,7 @@ func TestDivergedNodesStopSigning(t *testing.T) {
 				t.Fatal("the two crowds have different network ids")
 			}
 			crowd.AddLeaf(crowd.Members[0], crowd.Now())
-			otherHistory.AddLeaf(crowd.Members[1], crowd.Now()) // the leaf has the stamp of another node
+			otherHistory.AddLeaf(crowd.Members[1], crowd.Now()) // a different proposer
 			diverged := crowd.Members[voters:][:test.diverged]
 			for _, m := range diverged {
 				m.useStateOf(otherHistory.testNode)
@@ -196,13 +196,13 @@ func TestDivergedNodesStopSigning(t *testing.T) {
 	}
 }
 
-// A node must not add the signature of another node 99 times.
+// A response that contains 100 copies of a signature is ignored.
 func TestRepeatedCosignatureIsIgnored(t *testing.T) {
 	crowd := NewCrowd(t, 3, 3)
 	m := crowd.Members[0]
-	askNormally := m.ask
+	originalAsk := m.ask
 	m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
-		answer, err := askNormally(ctx, record, note)
+		answer, err := originalAsk(ctx, record, note)
 		if err == nil && record.Node == crowd.Members[1].id {
 			answer.Line += strings.Repeat(answer.Line, 99)
 		}
@@ -210,24 +210,25 @@ func TestRepeatedCosignatureIsIgnored(t *testing.T) {
 	}
 	crowd.Round(time.Second)
 	if cosigners := m.verifyCheckpoint(t); len(cosigners) != 2 {
-		t.Errorf("cosigners are %v", cosigners)
+		t.Errorf("got cosigners %v, want 2", cosigners)
 	}
 }
 
-// A request for a checkpoint must wait for a cosigner that is busy for a moment, but not for a cosigner that is down.
+// A checkpoint request waits for a cosigner that is briefly busy, but not for a cosigner that is
+// down.
 func TestCheckpointWaitsForABusyCosigner(t *testing.T) {
 	for name, test := range map[string]struct{ refusals, cosigners int }{"busy for one round": {1, 3}, "down": {1 << 30, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				crowd := NewCrowd(t, 3, 3)
 				m := crowd.Members[0]
-				askNormally, refused := m.ask, 0
+				originalAsk, refused := m.ask, 0
 				m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
 					if record.Node == crowd.Members[1].id && refused < test.refusals {
 						refused++
 						return nil, fmt.Errorf("%s is busy", record.Name)
 					}
-					return askNormally(ctx, record, note)
+					return originalAsk(ctx, record, note)
 				}
 				ctx, cancel := context.WithCancel(t.Context())
 				runErr := make(chan error, 1)

@@ -22,27 +22,28 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Crowd has many nodes of different institutions. They use the data and the clock of one testNode. Like real nodes,
-// they sign the size and root hash of each other's ledgers (checkpoints). But they ask each other without a network.
+// Crowd simulates many nodes, each from a different institution. They share the data and clock of
+// one testNode. Like real nodes, they cosign each other's ledger checkpoints, but through direct
+// calls instead of a network.
 type Crowd struct {
 	*testNode
 	Members []*Member
 }
 
-// Member is one node of a crowd.
+// Member is one node of a Crowd.
 type Member struct {
 	*checkpoints
 	Record   *risk.PutNode
-	Made     atomic.Int64 // calls for a cosignature that the node has made
-	Received atomic.Int64 // such calls from other nodes
+	Made     atomic.Int64 // cosignature requests sent
+	Received atomic.Int64 // cosignature requests received
 }
 
-// NewCrowd returns a crowd with a number of nodes, of which the first ones are voters. The nodes begin at
-// random positions to ask other nodes for cosignatures, as if they had run for different times.
+// NewCrowd returns a Crowd of the given size, whose first members are voters. Each member starts
+// its round-robin over cosigners at a random position, as if the nodes had different uptimes.
 func NewCrowd(t testing.TB, nodes, voters int) *Crowd {
 	t.Helper()
 	c := &Crowd{testNode: newTestNode(t)}
-	rounds := rand.New(rand.NewPCG(1, uint64(nodes)))
+	rng := rand.New(rand.NewPCG(1, uint64(nodes)))
 	for i := range nodes {
 		var seed [ed25519.SeedSize]byte
 		binary.BigEndian.PutUint32(seed[:], uint32(i))
@@ -60,7 +61,7 @@ func NewCrowd(t testing.TB, nodes, voters int) *Crowd {
 		m.ask = func(ctx context.Context, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
 			return c.ask(ctx, m, callee, note)
 		}
-		binary.BigEndian.PutUint64(m.lastAsked[:], rounds.Uint64())
+		binary.BigEndian.PutUint64(m.lastAsked[:], rng.Uint64())
 		c.Members = append(c.Members, m)
 		c.command(c.hub, record, nil, nil)
 	}
@@ -70,7 +71,7 @@ func NewCrowd(t testing.TB, nodes, voters int) *Crowd {
 	return c
 }
 
-// useStateOf makes a node use the data of a testNode.
+// useStateOf makes m use the store and checker of state.
 func (m *Member) useStateOf(state *testNode) {
 	m.store, m.checker = state.store, state.checker
 	m.recovery.anchor = &anchor{dir: m.cfg.Data, last: ledger.Anchor{Network: risk.Hash(state.net), Node: m.id}}
@@ -99,7 +100,7 @@ func (c *Crowd) Origin() string { return crowdOrigin }
 // ID returns the id of the network.
 func (c *Crowd) ID() risk.Hash { return c.net }
 
-// AddLeaf adds a command to the ledger. Its stamp says that proposer was the leader and that its clock had the time at.
+// AddLeaf appends a command to the ledger, with the given proposer and timestamp.
 func (c *Crowd) AddLeaf(proposer *Member, at time.Time) {
 	c.t.Helper()
 	key := ed25519.NewKeyFromSeed(binary.BigEndian.AppendUint64(make([]byte, 24), c.index+1))
@@ -110,12 +111,12 @@ func (c *Crowd) AddLeaf(proposer *Member, at time.Time) {
 	}
 }
 
-// Round sets the clock to a later time and makes every node renew its checkpoint.
+// Round advances the clock and makes every node renew its checkpoint.
 func (c *Crowd) Round(duration time.Duration) {
 	c.t.Helper()
 	c.at = c.at.Add(duration)
 	var group errgroup.Group
-	group.SetLimit(4) // few, so that a slow machine answers in time
+	group.SetLimit(4) // avoids timeouts on a slow machine
 	for _, m := range c.Members {
 		group.Go(func() error { return m.runRound(c.t.Context()) })
 	}
@@ -124,13 +125,13 @@ func (c *Crowd) Round(duration time.Duration) {
 	}
 }
 
-// Now returns the time on the clock of all nodes.
+// Now returns the time of the shared clock.
 func (c *Crowd) Now() time.Time { return c.at }
 
 // Checkpoint returns the checkpoint that the node serves.
 func (m *Member) Checkpoint() []byte { return m.newest.Load().text() }
 
-// Ledgers serves each node's ledger over HTTP. The path begins with the name of the node.
+// Ledgers serves each node's ledger over HTTP, under the path /NODE-NAME/.
 func (c *Crowd) Ledgers() http.Handler {
 	mux := http.NewServeMux()
 	for _, m := range c.Members {

@@ -12,20 +12,21 @@ import (
 	"github.com/risknet/risknet/docs"
 )
 
-// panel is one panel of the Grafana dashboard in monitoring/dashboard.json. In its queries, {} stands for the
-// nodes that the reader has selected.
+// panel is one panel of the Grafana dashboard in monitoring/dashboard.json. In a query, a label
+// list that is empty or ends in a comma is extended with selectedNodes.
 type panel struct {
-	kind, title, unit string // a panel of the kind "name" shows only the legend
+	kind, title, unit string // kind "name" shows only the legend
 	width             int    // number of columns; a row has 24
 	queries           []query
 	description       string
 }
 
-// thresholds says when a panel is red: if its value is below redBelow, or at least redFrom. Zero means never.
+// thresholds defines when a panel turns red: below redBelow, or at redFrom and above. Zero disables
+// a threshold.
 type thresholds struct{ redBelow, redFrom float64 }
 
-// colours has the thresholds of panels by their titles.
-var colours = map[string]thresholds{"Ready": {redBelow: 1}, "Alarms": {redFrom: 1}, "Certificate ends in": {redBelow: 30 * 86400}}
+// thresholdsByTitle holds the thresholds of the panels that can turn red.
+var thresholdsByTitle = map[string]thresholds{"Ready": {redBelow: 1}, "Alarms": {redFrom: 1}, "Certificate ends in": {redBelow: 30 * 86400}}
 
 func (c thresholds) forGrafana() object {
 	steps := []object{{"color": "text", "value": nil}}
@@ -88,7 +89,7 @@ var dashboard = []struct {
 	}},
 }
 
-// selectedNodes limits a query to the nodes that the reader has selected.
+// selectedNodes restricts a query to the nodes selected in the dashboard.
 const selectedNodes = `instance=~"$instance"`
 
 func (q query) forGrafana() string {
@@ -102,7 +103,7 @@ func (q query) forGrafana() string {
 
 type object = map[string]any
 
-// forGrafana returns the panel in Grafana's format, at a position of its grid.
+// forGrafana converts the panel to Grafana's format, at the given grid position.
 func (p *panel) forGrafana(id, x, y, height int) object {
 	source := object{"type": "prometheus", "uid": "${datasource}"}
 	var targets []object
@@ -118,7 +119,7 @@ func (p *panel) forGrafana(id, x, y, height int) object {
 	}
 	grafanaPanel := object{"id": id, "type": p.kind, "title": p.title, "description": p.description, "datasource": source, "targets": targets,
 		"gridPos":     object{"x": x, "y": y, "w": p.width, "h": height},
-		"fieldConfig": object{"defaults": object{"unit": p.unit, "noValue": "none", "thresholds": colours[p.title].forGrafana()}, "overrides": []object{}}}
+		"fieldConfig": object{"defaults": object{"unit": p.unit, "noValue": "none", "thresholds": thresholdsByTitle[p.title].forGrafana()}, "overrides": []object{}}}
 	switch p.kind {
 	case "name":
 		grafanaPanel["type"], grafanaPanel["options"] = "stat", object{"textMode": "name", "colorMode": "value", "reduceOptions": object{"calcs": []string{"lastNotNull"}}}
@@ -168,9 +169,9 @@ func TestPageOfDashboard(t *testing.T) {
 	docs.Check(t, "../monitoring/dashboard.json", string(page)+"\n")
 }
 
-// An alert or a panel with the name of a metric that does not exist would never show anything.
+// An alert or panel that refers to a nonexistent metric would silently show nothing.
 func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
-	metrics := ownMetrics(t)
+	metrics := risknetMetrics(t)
 	files, err := filepath.Glob("../monitoring/*")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no files of monitoring", err)
@@ -182,7 +183,7 @@ func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
 		}
 		for _, name := range regexp.MustCompile(`\brisknet_[a-z_]+`).FindAllString(string(text), -1) {
 			if !slices.ContainsFunc(metrics, func(m metric) bool { return m.name == strings.TrimSuffix(name, "_bucket") }) {
-				t.Errorf("%s names %s, which no node has", file, name)
+				t.Errorf("%s refers to the unknown metric %s", file, name)
 			}
 		}
 	}

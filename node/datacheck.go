@@ -12,17 +12,22 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// An incarnation is the data of a node since it last began without data. Its number is saved in the data directory and
-// in the anchor, a second directory that also says how far the node had come. A node that starts compares these two
-// numbers (decideStart), the end of its data with the anchor (compareWithAnchor), and its data with the last entry
-// that other nodes have seen of this data (compareWithPeer). If any comparison fails, the data is untrusted: it may be
-// old, and the node could contradict votes and confirmations that the data does not contain.
+// A node that starts from outdated data could contradict its earlier votes and acknowledgements.
+// This file detects outdated data.
+//
+// Each time a node starts with empty data, it begins a new, numbered incarnation. The number is
+// stored both in the data directory and in the anchor. The anchor is a separate directory that also
+// records the node's last log position.
+//
+// At startup, decideStart compares the two numbers, compareWithAnchor compares the log position
+// with the anchor, and compareWithPeer compares it with the position that peers last saw. If any
+// comparison fails, the data is untrusted.
 
-// untrustedError is the reason why a node must not use its data. The node then begins a new incarnation, but
-// only when the other nodes have all data that this node had.
+// untrustedError explains why a node must not use its data. The node discards the data and begins a
+// new incarnation, but only once its peers have everything that it had.
 type untrustedError struct {
 	reason         string
-	requiredLeaves uint64 // size that the ledgers of the other nodes must have
+	requiredLeaves uint64 // ledger size that the peers must have
 	knownNumber    uint64 // number of a later incarnation, if one is known
 }
 
@@ -35,8 +40,9 @@ type startPlan struct {
 	reason     string
 }
 
-// decideStart compares the incarnation in the anchor with the incarnation in the data directory. anchored or stored is
-// nil if the file with this incarnation does not exist. next returns the number of a new incarnation.
+// decideStart decides how to start, given the incarnations recorded in the anchor (anchored) and in
+// the data directory (stored). Either is nil if its file does not exist. The function next
+// allocates a new incarnation number.
 func decideStart(anchored, stored *incarnation, hasData, anchorEmpty bool, next func(after uint64) uint64) (startPlan, error) {
 	switch {
 	case anchored == nil && stored == nil && !hasData:
@@ -61,14 +67,14 @@ func decideStart(anchored, stored *incarnation, hasData, anchorEmpty bool, next 
 	return startPlan{number: stored.Number}, nil
 }
 
-// openIdentity reads the anchor and the files with the incarnations. It begins a new incarnation if the node
-// must start without data.
+// openIdentity reads the anchor and the incarnation files. It begins a new incarnation if the node
+// must start with empty data.
 func (r *recovery) openIdentity() error {
 	if err := finishRejoin(&r.cfg, r.log); err != nil {
 		return err
 	}
-	anchored, err := r.ownIncarnation("anchor", r.cfg.Anchor)
-	stored, storedErr := r.ownIncarnation("data", r.cfg.Data)
+	anchored, err := r.readOwnIncarnation("anchor", r.cfg.Anchor)
+	stored, storedErr := r.readOwnIncarnation("data", r.cfg.Data)
 	if err := errors.Join(err, storedErr); err != nil {
 		return err
 	}
@@ -108,31 +114,33 @@ func (r *recovery) openIdentity() error {
 	return newIncarnation(&r.cfg, r.self)
 }
 
-// ownIncarnation reads the incarnation from a directory. If the file belongs to another node, it returns an
-// error, because somebody has mixed up the directories. If the file is damaged, the data is untrusted.
-func (r *recovery) ownIncarnation(key, dir string) (*incarnation, error) {
-	found, err := readIncarnation(dir)
+// readOwnIncarnation reads the incarnation file in dir. If the file is damaged, the error is an
+// untrustedError. If the file belongs to another node or network, the error is an ordinary error,
+// because an operator has mixed up the directories.
+func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, error) {
+	inc, err := readIncarnation(dir)
 	if err != nil {
 		return nil, &untrustedError{reason: err.Error()}
 	}
-	if found == nil {
+	if inc == nil {
 		return nil, nil
 	}
-	if found.Network != r.network {
-		return nil, fmt.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use the directory of this network", key, dir, found.Network, r.network)
+	if inc.Network != r.network {
+		return nil, fmt.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use the directory of this network", configKey, dir, inc.Network, r.network)
 	}
-	if found.Node != r.id {
-		return nil, fmt.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped, so put each back", key, dir, found.Node, r.id)
+	if inc.Node != r.id {
+		return nil, fmt.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped, so put each back", configKey, dir, inc.Node, r.id)
 	}
-	return found, nil
+	return inc, nil
 }
 
-// incarnationDirs has the directories that a new incarnation replaces. Everything else in the data directory remains.
+// incarnationDirs lists the subdirectories that a new incarnation replaces. The rest of the data
+// directory is kept.
 var incarnationDirs = []string{"state", "raft"}
 
-func dirHasData(data string) (bool, error) {
+func dirHasData(dataPath string) (bool, error) {
 	for _, name := range incarnationDirs {
-		entries, err := os.ReadDir(filepath.Join(data, name))
+		entries, err := os.ReadDir(filepath.Join(dataPath, name))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return false, fmt.Errorf("data: %w", err)
 		}
@@ -150,14 +158,14 @@ const (
 	maxAside    = 2
 )
 
-// newIncarnation begins a new incarnation. First it writes the number to the anchor, then it moves the old data
-// to another directory, and last it writes the number to the data directory.
+// newIncarnation begins a new incarnation. It writes the number to the anchor, moves the old data
+// aside, and finally writes the number to the data directory.
 func newIncarnation(cfg *Config, self incarnation) error {
 	if err := self.write(cfg.Anchor); err != nil {
 		return err
 	}
-	// If the process ends here, the next start sees that the data has an earlier incarnation than the anchor, and
-	// moves the data.
+	// After a crash here, the next start sees that the data is older than the anchor, and moves it
+	// aside.
 	fault.Point("node: new life anchored")
 	if err := removeHead(cfg.Anchor); err != nil {
 		return err
@@ -165,8 +173,8 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	if err := putAside(cfg.Data, self.Number); err != nil {
 		return err
 	}
-	// If the process ends here, there is no data and the anchor is empty, so the next start begins the same
-	// incarnation again.
+	// After a crash here, there is no data and the anchor is empty, so the next start begins the
+	// same incarnation again.
 	fault.Point("node: old life put aside")
 	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -174,15 +182,15 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	return self.write(cfg.Data)
 }
 
-// putAside moves the data of an earlier incarnation to a separate directory, where people can examine it. It deletes
-// old directories, so that at most maxAside of them exist.
-func putAside(data string, number uint64) error {
-	hasData, err := dirHasData(data)
+// putAside moves the current data into a separate directory for later inspection. It keeps at most
+// maxAside such directories, and deletes the oldest.
+func putAside(dataPath string, number uint64) error {
+	hasData, err := dirHasData(dataPath)
 	if err != nil || !hasData {
 		return err
 	}
 	var oldDirs []string
-	entries, err := os.ReadDir(data)
+	entries, err := os.ReadDir(dataPath)
 	if err != nil {
 		return err
 	}
@@ -191,14 +199,14 @@ func putAside(data string, number uint64) error {
 			oldDirs = append(oldDirs, e.Name())
 		}
 	}
-	slices.Sort(oldDirs) // by number, because all numbers have the same length
+	slices.Sort(oldDirs) // numeric order, because the numbers are zero-padded
 	for len(oldDirs) >= maxAside {
-		if err := os.RemoveAll(filepath.Join(data, oldDirs[0])); err != nil {
+		if err := os.RemoveAll(filepath.Join(dataPath, oldDirs[0])); err != nil {
 			return err
 		}
 		oldDirs = oldDirs[1:]
 	}
-	savedDir := filepath.Join(data, fmt.Sprintf("%s%013d", asidePrefix, number))
+	savedDir := filepath.Join(dataPath, fmt.Sprintf("%s%013d", asidePrefix, number))
 	for exists, _ := dirHasData(savedDir); exists; exists, _ = dirHasData(savedDir) {
 		savedDir += "-again"
 	}
@@ -206,11 +214,11 @@ func putAside(data string, number uint64) error {
 		return err
 	}
 	for _, name := range incarnationDirs {
-		err := os.Rename(filepath.Join(data, name), filepath.Join(savedDir, name))
+		err := os.Rename(filepath.Join(dataPath, name), filepath.Join(savedDir, name))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 		fault.Point("node: a directory was put aside")
 	}
-	return durable.SyncDir(data)
+	return durable.SyncDir(dataPath)
 }

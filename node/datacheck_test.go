@@ -18,11 +18,11 @@ func testIncarnation(number uint64) *incarnation {
 }
 
 func TestDecideStartComparesBothIncarnations(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		anchored, stored     *incarnation
 		hasData, anchorEmpty bool
 		want                 startPlan
-		isUntrusted          bool
+		wantUntrusted        bool
 	}{
 		"first start":                                     {nil, nil, false, true, startPlan{number: 1, startEmpty: true}, false},
 		"unchanged":                                       {testIncarnation(3), testIncarnation(3), true, false, startPlan{number: 3}, false},
@@ -40,11 +40,11 @@ func TestDecideStartComparesBothIncarnations(t *testing.T) {
 		"later incarnation with an empty anchor":          {testIncarnation(9), testIncarnation(9), true, true, startPlan{number: 9}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := decideStart(c.anchored, c.stored, c.hasData, c.anchorEmpty, func(after uint64) uint64 { return after + 1 })
+			got, err := decideStart(tc.anchored, tc.stored, tc.hasData, tc.anchorEmpty, func(after uint64) uint64 { return after + 1 })
 			_, isUntrusted := asUntrusted(err)
 			got.reason = ""
-			if got != c.want || isUntrusted != c.isUntrusted || (err != nil) != c.isUntrusted {
-				t.Errorf("plan %+v, untrusted %v (%v), want %+v, %v", got, isUntrusted, err, c.want, c.isUntrusted)
+			if got != tc.want || isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
+				t.Errorf("plan %+v, untrusted %v (%v), want %+v, %v", got, isUntrusted, err, tc.want, tc.wantUntrusted)
 			}
 		})
 	}
@@ -52,9 +52,9 @@ func TestDecideStartComparesBothIncarnations(t *testing.T) {
 
 func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
 	anchored := ledger.Anchor{Size: 40, LogIndex: 50, Term: 3}
-	for name, c := range map[string]struct {
-		ownEnd      logPosition
-		isUntrusted bool
+	for name, tc := range map[string]struct {
+		logEnd        logPosition
+		wantUntrusted bool
 	}{
 		"the same position":                     {logPosition{50, 3}, false},
 		"more entries and a later term":         {logPosition{90, 4}, false},
@@ -64,10 +64,10 @@ func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
 		"no data":                               {logPosition{}, true},
 		"more entries, but an earlier term":     {logPosition{99, 2}, true},
 	} {
-		err := compareWithAnchor(anchored, c.ownEnd, 30)
+		err := compareWithAnchor(anchored, tc.logEnd, 30)
 		untrusted, isUntrusted := asUntrusted(err)
-		if isUntrusted != c.isUntrusted || (err != nil) != c.isUntrusted {
-			t.Errorf("%s: untrusted %v, want %v", name, err, c.isUntrusted)
+		if isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
+			t.Errorf("%s: untrusted %v, want %v", name, err, tc.wantUntrusted)
 		}
 		if isUntrusted && untrusted.requiredLeaves != 40 {
 			t.Errorf("%s: the other nodes need %d leaves, want 40", name, untrusted.requiredLeaves)
@@ -105,7 +105,7 @@ func TestDamagedIncarnationFileIsRefused(t *testing.T) {
 		}
 	}
 	if got, err := decodeIncarnation(text); err != nil || got != *testIncarnation(12) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("intact file: got %+v, %v", got, err)
 	}
 }
 
@@ -145,8 +145,8 @@ func TestAnchorNeverGoesBack(t *testing.T) {
 	}
 }
 
-// newIncarnationConfig returns the settings of a node whose directories contain data of an
-// incarnation.
+// newIncarnationConfig creates the directories of a node with data of the given incarnation, and
+// returns the node's configuration.
 func newIncarnationConfig(t testing.TB, number uint64) *Config {
 	t.Helper()
 	cfg := &Config{ID: testIncarnation(1).Node.String(), Network: testIncarnation(1).Network.String(), Data: t.TempDir(), Anchor: t.TempDir()}
@@ -212,8 +212,8 @@ func TestNextIncarnationIsNeverReused(t *testing.T) {
 	if next, err := nextIncarnation(cfg); err != nil || next.Number != last+1<<40+1 {
 		t.Errorf("after a number from the future: %+v, %v", next, err)
 	}
-	bare := &Config{ID: cfg.ID, Network: cfg.Network, Data: t.TempDir(), Anchor: t.TempDir()}
-	if next, err := nextIncarnation(bare); err != nil || next.Number < uint64(time.Now().Add(-time.Hour).UnixMilli()) {
+	emptyCfg := &Config{ID: cfg.ID, Network: cfg.Network, Data: t.TempDir(), Anchor: t.TempDir()}
+	if next, err := nextIncarnation(emptyCfg); err != nil || next.Number < uint64(time.Now().Add(-time.Hour).UnixMilli()) {
 		t.Errorf("without any files: %+v, %v", next, err)
 	}
 }
@@ -226,19 +226,19 @@ func TestNodeIsReadOnlyWhileTheDiskIsFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		freeBytes  uint64
-		isReadOnly bool
+		freeBytes    uint64
+		wantReadOnly bool
 	}{{1001, false}, {1000, false}, {999, true}, {0, true}, {1000, false}} {
 		freeBytes = step.freeBytes
 		if _, err := d.measure(); err != nil {
 			t.Fatal(err)
 		}
-		if isReadOnly := d.readOnlyReason() != nil; isReadOnly != step.isReadOnly {
+		if isReadOnly := d.readOnlyReason() != nil; isReadOnly != step.wantReadOnly {
 			t.Errorf("with %d free bytes and a reserve of 1000: read-only %v", step.freeBytes, isReadOnly)
 		}
 	}
 	if err := d.requireSpace(1); err == nil {
-		t.Error("a snapshot may use the reserve")
+		t.Error("requireSpace allowed use of the reserve")
 	}
 	freeBytes = 100
 	if _, err := openDisk(cfg, func(string) (uint64, error) { return freeBytes, nil }); err == nil || !strings.Contains(err.Error(), "free at least 125") {

@@ -15,7 +15,7 @@ import (
 type dataDir struct {
 	path string
 	lock *os.File
-	dir  *os.File // the directory itself
+	dir  *os.File // kept open to detect deletion
 }
 
 func openDataDir(path string) (*dataDir, error) {
@@ -30,7 +30,7 @@ func openDataDir(path string) (*dataDir, error) {
 	return &dataDir{path: path, lock: lock, dir: dir}, nil
 }
 
-// close unlocks the data directory for the next process.
+// close releases the lock.
 func (d *dataDir) close() error {
 	if d == nil {
 		return nil
@@ -38,15 +38,15 @@ func (d *dataDir) close() error {
 	return errors.Join(d.dir.Close(), d.lock.Close())
 }
 
-// missingError returns an error if the data directory was deleted or unmounted while the node runs. The node can
-// still write to its open files, but these writes are lost.
+// missingError returns an error if the data directory was deleted or unmounted while the node was
+// running. Writes to open files would still succeed, but would be lost.
 func (d *dataDir) missingError() error {
 	if d == nil {
 		return nil
 	}
 	opened, err := d.dir.Stat()
 	if err != nil {
-		return nil // the directory is closed, because the node has ended
+		return nil // d was closed during shutdown
 	}
 	current, err := os.Stat(d.path)
 	if err == nil && os.SameFile(opened, current) {
@@ -57,15 +57,16 @@ func (d *dataDir) missingError() error {
 	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Mount it again, or leave it empty, and start the node: the others rebuild it", d.path)
 }
 
-// missingDataSeconds is the time for which a node continues without its data directory. In this time, another node can
-// become the leader, and this node tells the others why it stops.
+// missingDataSeconds is how long a node keeps running after losing its data directory. The delay
+// lets another node become leader, and lets this node tell its peers why it is stopping.
 const missingDataSeconds = 4
 
-// maxCloseTime is the maximum time for closing the store. If the disk accepts no new files, the database badger would
-// retry forever.
+// maxCloseTime is the timeout for closing the store. Without it, badger would retry forever on a
+// disk that refuses new files.
 const maxCloseTime = 30 * time.Second
 
-// closeStore closes the store. If it cannot write the last changes to disk, the next start reads them from the log.
+// closeStore closes the store. If the last changes cannot be flushed, the next start replays them
+// from the raft log.
 func closeStore(s *store.Store) error {
 	closed := make(chan error, 1)
 	go func() { closed <- s.Close() }()

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/node/decisions"
 )
 
-// Answers to the node's own institution must have an id, with which people can find the answer months later. All
-// answers must have a response code for payment hosts.
+// An answer to the node's own institution must carry an id, so that it can be looked up months
+// later. Every answer must carry a response code for payment hosts.
 func TestAnswerHasItsIDAndResponseCode(t *testing.T) {
 	node := newTestNode(t)
 	node.cfg.ResponseCodes = DefaultConfig().ResponseCodes
@@ -32,18 +32,18 @@ func TestAnswerHasItsIDAndResponseCode(t *testing.T) {
 		t.Errorf("id %q of %s: %v", answer.DecisionId, time.UnixMilli(id.Time()), err)
 	}
 	if answer.Advice != "allow" || answer.ResponseCode != "00" {
-		t.Errorf("%s has the response code %q", answer.Advice, answer.ResponseCode)
+		t.Errorf("got advice %s, response code %q", answer.Advice, answer.ResponseCode)
 	}
 	if other := check("bank"); other.DecisionId != "" || other.ResponseCode != "00" {
 		t.Errorf("another institution got the id %q and the code %q", other.DecisionId, other.ResponseCode)
 	}
 	node.checker.SetFresh(node.at.Add(-time.Hour))
 	if stale := check("acme"); stale.Advice != "step_up" || stale.ResponseCode != "01" {
-		t.Errorf("%s has the response code %q", stale.Advice, stale.ResponseCode)
+		t.Errorf("got advice %s, response code %q", stale.Advice, stale.ResponseCode)
 	}
 }
 
-// storeDecisions makes the node store its answers (decisions), with the default settings.
+// storeDecisions enables the recording of answers, with the default settings.
 func (node *testNode) storeDecisions(tb testing.TB) {
 	tb.Helper()
 	node.cfg.Decisions = DefaultConfig().Decisions

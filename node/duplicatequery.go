@@ -12,24 +12,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a machine is copied, two processes run as the same node. Some copies never open a raft connection, for example
-// because they wait until the leader adds them. The other nodes cannot notice such a copy. So a node that is not ready
-// asks the other nodes whether they know another process of this node.
+// If a machine is cloned, two processes run as the same node. Peers normally detect a clone when it
+// opens a raft connection, but some clones never do, for example while they wait for the leader to
+// add them. So a node that is not ready asks its peers whether they know of another process with
+// its id.
 
-// askWhetherTwice asks all known nodes whether this node runs twice, and raises an alarm if it does. Each answer
-// contains a moment (a number that rises with each event; see nextMoment). The next request contains the same moment,
-// which proves that this process was alive after the last answer.
-func (r *recovery) askWhetherTwice(ctx context.Context, moments map[nodeAddress]uint64) {
+// sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm if
+// so. Each response contains the peer's logical time (see nextMoment), which is saved in moments.
+// The next request echoes that value, to prove that this process was still alive after the
+// response.
+func (r *recovery) sendDuplicateQuery(ctx context.Context, moments map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	var mu sync.Mutex
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	var duplicateErr error
 	for _, address := range r.known.addresses() {
 		mu.Lock()
 		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: moments[address]}
 		mu.Unlock()
-		wait.Go(func() {
+		wg.Go(func() {
 			conn, err := r.peers.dial(address)
 			if err != nil {
 				return
@@ -45,27 +47,27 @@ func (r *recovery) askWhetherTwice(ctx context.Context, moments map[nodeAddress]
 			}
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	if lastErr := loadError(&r.runsTwice); duplicateErr != nil && (lastErr == nil || lastErr.Error() != duplicateErr.Error()) {
 		r.log.Error("alarm", "error", duplicateErr)
 	}
 	r.runsTwice.Store(&duplicateErr)
 }
 
-// answerWhetherTwice answers the request of askWhetherTwice.
-func (r *replication) answerWhetherTwice(ctx context.Context, req *apiv1.NodeStatusRequest, answer *apiv1.NodeStatusResponse) {
-	from, ok := peer.FromContext(ctx)
-	nodeIdentity, callerProcess := callerOf(ctx), readProcess(req.Process)
+// answerDuplicateQuery handles a request from sendDuplicateQuery.
+func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeStatusRequest, answer *apiv1.NodeStatusResponse) {
+	grpcPeer, ok := peer.FromContext(ctx)
+	nodeIdentity, callerProcess := callerOf(ctx), parseProcess(req.Process)
 	if !ok || nodeIdentity.Role != RoleNode || callerProcess == (process{}) {
 		return
 	}
-	record := r.recordOf(func(node *risk.PutNode) bool {
+	record := r.findPeerRecord(func(node *risk.PutNode) bool {
 		return node.Node.String() == req.Node && node.Name == nodeIdentity.Name && node.Institution == nodeIdentity.Institution
 	})
 	if record == nil {
 		return
 	}
-	isDuplicate := r.isDuplicateProcess(ctx, record, callerProcess, req.After, from.Addr)
+	isDuplicate := r.isDuplicateProcess(ctx, record, callerProcess, req.After, grpcPeer.Addr)
 	c := &r.copies
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,11 +22,12 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// maxEvidenceTime is the time that a starting node waits for the answers of the other nodes. If a node does not answer
-// in this time, it counts as down.
+// maxEvidenceTime is how long a starting node waits for its peers. A peer that does not respond in
+// time is considered down.
 const maxEvidenceTime = time.Second
 
-// Witness tells another node how much data of that node this node has seen, and which leader this node follows.
+// Witness returns the caller's last log position as seen by this node, and this node's leader and
+// ledger.
 func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
 	if err := s.access.requireOwnID(callerOf(ctx), req.Node); err != nil {
 		return nil, err
@@ -42,10 +43,10 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 			resp.Term, resp.Index = seen.Term, seen.Last
 		}
 	}
-	// Ask a majority now, because the last contact with a majority can be some seconds old.
+	// Confirm the quorum now, because the last contact may be several seconds old.
 	_, _, err := s.replication.readIndex(ctx, 0)
-	// If two networks run under the same name, their nodes are not ready, although each network has a majority. For
-	// Witness, they still count as ready.
+	// After a split into two networks (see otherleader.go), no node is ready, although each network
+	// has a quorum. Witness still reports these nodes as ready.
 	hasTwoNetworks := errors.Is(loadError(&s.replication.recovery.otherLeader), errTwoNetworks)
 	resp.Ready = err == nil && (hasTwoNetworks || s.ready() == nil)
 	head := s.replication.head()
@@ -55,19 +56,20 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 	return resp, nil
 }
 
-// peerEvidence is the answer of another node, with the identity in its certificate.
+// peerEvidence is a peer's Witness response, together with the identity from the peer's
+// certificate.
 type peerEvidence struct {
 	*apiv1.WitnessResponse
 	from   Identity
-	number uint64 // number of the asking node's incarnation in Server, or 0
+	number uint64 // our incarnation number, parsed from Server; 0 if unknown
 }
 
-// An incarnation is the data of a node since it last began without data. Its number is a time. maxIncarnationAhead is
-// the maximum time by which it can be ahead of this node's clock. Answers of other nodes with a higher number are
-// ignored.
+// Each time a node starts with empty data, it begins a new incarnation, which is numbered with the
+// current time. maxIncarnationAhead is how far in the future that number may be. Responses with a
+// higher number are ignored.
 const maxIncarnationAhead = time.Hour
 
-// validate sets e.number. It returns an error if the answer cannot be true, so that callers ignore the answer.
+// validate sets e.number. It returns an error if the response is impossible and must be ignored.
 func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 	if e.Server == "" {
 		return nil
@@ -85,20 +87,20 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 	return nil
 }
 
-// isEmpty reports whether the other node has never been in a network.
+// isEmpty reports whether the peer has never been part of a network.
 func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0 }
 
-// gatherEvidence calls Witness at all addresses at the same time, and returns one answer for each node. refused is the
-// number of nodes that refused to answer, because their network has no record of this node.
+// gatherEvidence calls Witness at all addresses concurrently, and returns one response per node.
+// The result refused counts the peers that rejected the call because they do not know this node.
 func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
 	ctx, cancel := context.WithTimeout(ctx, maxEvidenceTime)
 	defer cancel()
 	answers, errs := make([]*peerEvidence, len(addresses)), make([]error, len(addresses))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, address := range addresses {
-		wait.Go(func() { answers[i], errs[i] = evidenceFrom(ctx, p, self, address) })
+		wg.Go(func() { answers[i], errs[i] = callWitness(ctx, p, self, address) })
 	}
-	wait.Wait()
+	wg.Wait()
 	evidence = map[Identity]peerEvidence{}
 	for i, answer := range answers {
 		if answer != nil {
@@ -111,7 +113,7 @@ func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nod
 	return evidence, refused
 }
 
-func evidenceFrom(ctx context.Context, p *peers, self risk.ID, target nodeAddress) (*peerEvidence, error) {
+func callWitness(ctx context.Context, p *peers, self risk.ID, target nodeAddress) (*peerEvidence, error) {
 	conn, err := p.dial(target)
 	if err != nil {
 		return nil, err
@@ -124,32 +126,33 @@ func evidenceFrom(ctx context.Context, p *peers, self risk.ID, target nodeAddres
 	return &peerEvidence{WitnessResponse: answer, from: identityOf(&peerInfo)}, nil
 }
 
-// logPosition is the last entry of the raft log that a node's data contains.
+// logPosition identifies an entry of the raft log.
 type logPosition struct{ index, term uint64 }
 
-// logPosition returns the end of this node's data, which is the end of the log or the end of the store. It must be
-// called before raft runs.
+// logPosition returns the last position in the raft log or in the store, whichever is later. It
+// must be called before raft starts.
 func (r *recovery) logPosition() (logPosition, error) {
 	stored, err := consensus.Glance(filepath.Join(r.cfg.Data, "raft"))
 	if err != nil {
 		return logPosition{}, err
 	}
-	at := r.store.Position()
-	return logPosition{index: max(stored.Last, at.Index), term: max(stored.Term, at.Term)}, nil
+	applied := r.store.Position()
+	return logPosition{index: max(stored.Last, applied.Index), term: max(stored.Term, applied.Term)}, nil
 }
 
-// verifyFreshness returns an error if this node's data ends before the position in the anchor (files outside the data
-// directory), or before the last position that other nodes have seen. It must be called before raft runs.
-func (r *recovery) verifyFreshness(ctx context.Context, ownEnd logPosition) error {
+// verifyFreshness returns an error if this node's data is outdated. It compares logEnd with the
+// position that peers last saw, and with the position saved in the anchor, a directory separate
+// from the data. It must be called before raft starts.
+func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) error {
 	size := r.store.Head().Size
 	anchored := r.anchor.load()
 	if r.isFounder() || len(r.known.addresses()) == 0 {
-		// The number of a new election (term) is first written to the anchor and then to the data. If the process was
-		// killed between these steps, the data has an older term. A node without other nodes can still use this data,
-		// because it has given its vote to no other node.
-		anchored.Term = min(anchored.Term, ownEnd.term)
+		// A new term is written first to the anchor and then to the data. After a crash between the
+		// two writes, the data has an older term. That is harmless for a node without peers,
+		// because it cannot have voted for anyone else.
+		anchored.Term = min(anchored.Term, logEnd.term)
 	}
-	if err := compareWithAnchor(anchored, ownEnd, size); err != nil {
+	if err := compareWithAnchor(anchored, logEnd, size); err != nil {
 		return err
 	}
 	evidence, err := r.askPeers(ctx)
@@ -157,15 +160,15 @@ func (r *recovery) verifyFreshness(ctx context.Context, ownEnd logPosition) erro
 		r.log.Warn("an impossible answer of another node is ignored", "error", err)
 	}
 	for _, answer := range evidence {
-		if err := compareWithPeer(&answer, r.self, ownEnd, size); err != nil {
+		if err := compareWithPeer(&answer, r.self, logEnd, size); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// askPeers asks all known nodes how much data of this node they have seen. It leaves out answers that cannot be true,
-// and returns an error that describes them.
+// askPeers calls Witness on all known peers. It drops impossible responses and describes them in
+// the returned error.
 func (r *recovery) askPeers(ctx context.Context) (map[Identity]peerEvidence, error) {
 	evidence, _ := gatherEvidence(ctx, r.peers, r.id, r.known.addresses())
 	var errs []error
@@ -181,46 +184,47 @@ func (r *recovery) askPeers(ctx context.Context) (map[Identity]peerEvidence, err
 }
 
 // compareWithAnchor returns an error if the data ends before the position in the anchor.
-func compareWithAnchor(anchored ledger.Anchor, ownEnd logPosition, size uint64) error {
-	if ownEnd.index >= anchored.LogIndex && ownEnd.term >= anchored.Term {
+func compareWithAnchor(anchored ledger.Anchor, logEnd logPosition, size uint64) error {
+	if logEnd.index >= anchored.LogIndex && logEnd.term >= anchored.Term {
 		return nil
 	}
 	return &untrustedError{requiredLeaves: max(anchored.Size, size), reason: fmt.Sprintf("it ends at entry %d of term %d, but this node had entry %d of term %d, so it is a backup, or the disk has lost writes",
-		ownEnd.index, ownEnd.term, anchored.LogIndex, anchored.Term)}
+		logEnd.index, logEnd.term, anchored.LogIndex, anchored.Term)}
 }
 
-// compareWithPeer returns an error if another node has seen newer data of this node. It compares entries only
-// within the same term, because entries of an earlier term can have been replaced since.
-func compareWithPeer(answer *peerEvidence, self incarnation, ownEnd logPosition, size uint64) error {
+// compareWithPeer returns an error if a peer has seen newer data of this node. Indexes are compared
+// only within the same term, because entries of an earlier term may have been overwritten.
+func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition, size uint64) error {
 	switch {
 	case answer.number > self.Number && answer.Ready:
 		return &untrustedError{knownNumber: answer.number, requiredLeaves: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
-	case answer.number == self.Number && (answer.Term > ownEnd.term || answer.Term == ownEnd.term && answer.Index > ownEnd.index):
-		return &untrustedError{requiredLeaves: size, reason: fmt.Sprintf("it ends at entry %d of term %d, but %s has seen entry %d of term %d", ownEnd.index, ownEnd.term, answer.from.Name, answer.Index, answer.Term)}
+	case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):
+		return &untrustedError{requiredLeaves: size, reason: fmt.Sprintf("it ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
 	}
 	return nil
 }
 
-// rebuildSources returns the names of the ready voters that have at least this number of leaves. needed is the number
-// of such voters that must exist before this node gives up its data. This is a majority of the voters that this node
-// knew last, so that a single voter with wrong answers cannot cause a loss of data.
-func (r *recovery) rebuildSources(evidence map[Identity]peerEvidence, leaves uint64) (ready []string, needed int) {
+// rebuildSources returns the names of the ready voters whose ledger has at least the given size. It
+// also returns how many of them are needed before this node may discard its data. That is a
+// majority of the other known voters, so that one faulty voter cannot cause data loss.
+func (r *recovery) rebuildSources(evidence map[Identity]peerEvidence, minSize uint64) (ready []string, needed int) {
 	voters := 0
 	for _, p := range r.known.newest() {
 		if !p.Voter {
 			continue
 		}
 		voters++
-		if seen, ok := evidence[p.identity(r.creds.Identity.Network)]; ok && seen.Ready && seen.Size >= leaves {
+		if seen, ok := evidence[p.identity(r.creds.Identity.Network)]; ok && seen.Ready && seen.Size >= minSize {
 			ready = append(ready, p.Name)
 		}
 	}
 	return ready, voters/2 + 1
 }
 
-// handleUntrusted is called if a node with untrusted or damaged data starts. It waits until a majority of the
-// other voters has at least as much data as this node had, and then begins a new incarnation. Before that, it
-// changes nothing, so nothing is lost even if most nodes are damaged at the same time.
+// handleUntrusted is called when a node starts with untrusted or damaged data. It waits until a
+// majority of the other voters has at least as much data as this node had, and then starts over
+// with empty data. Until then it changes nothing, so no data is lost even if most nodes are damaged
+// at once.
 func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedError) error {
 	r.log.Error("alarm", "error", untrusted)
 	lock, err := lockData(r.cfg.Data)
@@ -232,7 +236,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 		return fmt.Errorf("%w; this node knows no other node that could rebuild it; put back its last data directory, or see `risknet cluster recover --help`", untrusted)
 	}
 	var lastWarning time.Time
-	var keepReason error // why the data must not be given up yet
+	var keepReason error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
 		evidence, ignored := r.askPeers(ctx)
 		ready, needed := r.rebuildSources(evidence, untrusted.requiredLeaves)
@@ -258,8 +262,9 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	}
 }
 
-// adviceForTooFewVoters returns what a person can do if too few voters are ready. If any voter is ready, the network
-// was perhaps recovered with fewer voters than this node knows.
+// adviceForTooFewVoters returns instructions for the operator when too few voters are ready. If
+// some voter is ready, the network may have been recovered with fewer voters than this node
+// remembers.
 func adviceForTooFewVoters(hasReadyVoter bool) string {
 	if !hasReadyVoter {
 		return "start the other voters"
@@ -267,7 +272,7 @@ func adviceForTooFewVoters(hasReadyVoter bool) string {
 	return "start the voters that are down; if they are lost for good and the network was recovered, stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it"
 }
 
-// beginRebuild begins a new incarnation, with a number that is higher than all earlier numbers.
+// beginRebuild begins a new incarnation, numbered higher than every earlier one.
 func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity]peerEvidence) error {
 	number := max(r.self.Number, untrusted.knownNumber)
 	for _, seen := range evidence {
@@ -281,15 +286,15 @@ func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity
 	return newIncarnation(&r.cfg, r.self)
 }
 
-// markUntrusted saves the reason why the data is untrusted. The next start reads it.
+// markUntrusted records on disk why the data is untrusted, for the next start.
 func (r *recovery) markUntrusted(reason error) {
 	if err := env.WriteFile(r.untrustedFile(), []byte(reason.Error())); err != nil {
 		r.log.Error("alarm", "error", err)
 	}
 }
 
-// convertDamage turns an error about damaged data into an untrustedError. The node is then rebuilt from the other
-// nodes.
+// convertDamage converts a data corruption error into an untrustedError, which causes the node to
+// be rebuilt from its peers.
 func (r *recovery) convertDamage(err error) error {
 	if errors.Is(err, store.ErrDamaged) || errors.Is(err, consensus.ErrDamaged) {
 		return &untrustedError{reason: err.Error(), requiredLeaves: r.anchor.load().Size}

@@ -42,10 +42,10 @@ import (
 func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 	node := testIncarnation(2).Node
 	self, later, earlier := serverID(node, 2), serverID(node, 3), serverID(node, 1)
-	ownEnd := logPosition{index: 100, term: 7}
-	for name, c := range map[string]struct {
-		seen        *apiv1.WitnessResponse
-		isUntrusted bool
+	logEnd := logPosition{index: 100, term: 7}
+	for name, tc := range map[string]struct {
+		seen          *apiv1.WitnessResponse
+		wantUntrusted bool
 	}{
 		"the peer has seen the same data":                         {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 100}, false},
 		"the peer has seen less data":                             {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 90}, false},
@@ -58,13 +58,13 @@ func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 		"the peer has never seen the node":                        {&apiv1.WitnessResponse{Term: 9, Index: 900, Ready: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seen := peerEvidence{WitnessResponse: c.seen}
+			seen := peerEvidence{WitnessResponse: tc.seen}
 			if err := seen.validate(*testIncarnation(2), time.Now()); err != nil {
 				t.Fatal(err)
 			}
-			err := compareWithPeer(&seen, *testIncarnation(2), ownEnd, 0)
-			if _, isUntrusted := asUntrusted(err); isUntrusted != c.isUntrusted || (err != nil) != c.isUntrusted {
-				t.Errorf("untrusted: %v, want %v", err, c.isUntrusted)
+			err := compareWithPeer(&seen, *testIncarnation(2), logEnd, 0)
+			if _, isUntrusted := asUntrusted(err); isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
+				t.Errorf("got error %v, want untrusted=%v", err, tc.wantUntrusted)
 			}
 		})
 	}
@@ -91,17 +91,17 @@ func TestImpossibleAnswerIsRefused(t *testing.T) {
 	}
 }
 
-// peerAnswer is another node that always gives the same answer to Witness.
-type peerAnswer struct {
+// fakePeer returns a fixed response to Witness.
+type fakePeer struct {
 	apiv1.UnimplementedPeersServer
 	answer *apiv1.WitnessResponse
 }
 
-func (s peerAnswer) Witness(context.Context, *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
+func (s fakePeer) Witness(context.Context, *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
 	return s.answer, nil
 }
 
-// stoppedNode is a node that does not run. Tests can add other nodes, which answer its requests.
+// stoppedNode is a node that is not running. Tests can add fake peers that answer its requests.
 type stoppedNode struct {
 	*Node
 	t      testing.TB
@@ -122,7 +122,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	n.recovery = newRecovery(&n.base, nil, nil)
 	n.recovery.self = *testIncarnation(2)
 	n.access, n.institution = newAccess(&n.base, nil), newOwnInstitution(&n.base)
-	// These services can be registered, but answer no calls.
+	// These empty services can be registered, but cannot handle calls.
 	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, usual: &usual.Keeper{},
 		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.PartOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identities: &exceptions.IdentityChecks{}}
@@ -146,7 +146,8 @@ func (n *stoppedNode) credentials(name string) *Credentials {
 	return creds
 }
 
-// addPeer adds another node with a record. If answer is nil, the node does not answer.
+// addPeer starts a fake peer and adds it to the known peers. If answer is nil, calls to the peer
+// fail.
 func (n *stoppedNode) addPeer(name string, voter bool, answer *apiv1.WitnessResponse) {
 	n.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -155,7 +156,7 @@ func (n *stoppedNode) addPeer(name string, voter bool, answer *apiv1.WitnessResp
 	}
 	server := grpc.NewServer(grpc.Creds(credentials.NewTLS(n.credentials(name).ServerTLS(atAPI))), grpc.ForceServerCodecV2(wire.NewCodec()))
 	if answer != nil {
-		apiv1.RegisterPeersServer(server, peerAnswer{answer: answer})
+		apiv1.RegisterPeersServer(server, fakePeer{answer: answer})
 	}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
@@ -172,7 +173,7 @@ func (n *stoppedNode) addPeer(name string, voter bool, answer *apiv1.WitnessResp
 	}
 }
 
-// openState opens the node's anchor, and a store without data.
+// openState opens the node's anchor and an empty store.
 func (n *stoppedNode) openState() {
 	n.t.Helper()
 	var err, openErr error
@@ -186,13 +187,14 @@ func (n *stoppedNode) openState() {
 	}
 }
 
-// A node writes a new term first to the anchor and then to its data. It was killed between these steps, so its data is
-// older than the anchor. If there are other nodes, the data is untrusted. A single node must be able to start with it.
+// A node writes a new term first to the anchor and then to its data. A crash between the two writes
+// leaves the data older than the anchor. A node with peers must distrust that data, but a single
+// node must be able to start.
 func TestSingleNodeStartsWithATermThatIsOnlyInTheAnchor(t *testing.T) {
-	for name, c := range map[string]struct {
-		hasPeer     bool
-		ownEnd      logPosition
-		isUntrusted bool
+	for name, tc := range map[string]struct {
+		hasPeer       bool
+		logEnd        logPosition
+		wantUntrusted bool
 	}{
 		"a single node whose term is only in the anchor": {false, logPosition{index: 5, term: 1}, false},
 		"a single node that has lost entries":            {false, logPosition{index: 4, term: 1}, true},
@@ -200,7 +202,7 @@ func TestSingleNodeStartsWithATermThatIsOnlyInTheAnchor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)
-			if c.hasPeer {
+			if tc.hasPeer {
 				n.addPeer("n2", true, nil)
 			}
 			n.openState()
@@ -208,9 +210,9 @@ func TestSingleNodeStartsWithATermThatIsOnlyInTheAnchor(t *testing.T) {
 			if err := n.recovery.anchor.raise(3, ledger.Hash{1}, 5, 2); err != nil {
 				t.Fatal(err)
 			}
-			err := n.recovery.verifyFreshness(t.Context(), c.ownEnd)
-			if _, isUntrusted := asUntrusted(err); isUntrusted != c.isUntrusted || (err != nil) != c.isUntrusted {
-				t.Errorf("untrusted: %v, want %v", err, c.isUntrusted)
+			err := n.recovery.verifyFreshness(t.Context(), tc.logEnd)
+			if _, isUntrusted := asUntrusted(err); isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
+				t.Errorf("got error %v, want untrusted=%v", err, tc.wantUntrusted)
 			}
 		})
 	}
@@ -223,52 +225,53 @@ func TestDataIsGivenUpOnlyIfAMajorityHasIt(t *testing.T) {
 	impossibleNumber := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Server: serverID(testIncarnation(2).Node, math.MaxUint64)}
 	invalidServer := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: "garbage"}
 	exaggerated := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Term: math.MaxUint64, Server: testIncarnation(3).server()}
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		voters, nonVoters []*apiv1.WitnessResponse
-		isRebuilt         bool
+		wantRebuilt       bool
 	}{
-		"both other voters":                                        {[]*apiv1.WitnessResponse{ready, ready}, nil, true},
-		"the only other voter":                                     {[]*apiv1.WitnessResponse{ready}, nil, true},
-		"three of four voters":                                     {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
-		"one of two voters, the other one is down":                 {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
-		"one of two voters, the other one has less data":           {[]*apiv1.WitnessResponse{exaggerated, fewerLeaves}, nil, false},
-		"one of two voters, the other one is not ready":            {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
-		"two of four voters":                                       {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
-		"one of two voters, and a node without a vote":             {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
-		"the only other voter has an invalid answer":               {[]*apiv1.WitnessResponse{invalidServer}, nil, false},
-		"the only other voter has an impossible incarnation":       {[]*apiv1.WitnessResponse{impossibleNumber}, nil, false},
-		"two of three voters, the third one has an invalid answer": {[]*apiv1.WitnessResponse{invalidServer, ready, ready}, nil, true},
+		"both other voters":                                    {[]*apiv1.WitnessResponse{ready, ready}, nil, true},
+		"the only other voter":                                 {[]*apiv1.WitnessResponse{ready}, nil, true},
+		"three of four voters":                                 {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
+		"one of two voters, the other is down":                 {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
+		"one of two voters, the other has less data":           {[]*apiv1.WitnessResponse{exaggerated, fewerLeaves}, nil, false},
+		"one of two voters, the other is not ready":            {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
+		"two of four voters":                                   {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
+		"one of two voters, and a non-voter":                   {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
+		"the only other voter has an invalid answer":           {[]*apiv1.WitnessResponse{invalidServer}, nil, false},
+		"the only other voter has an impossible incarnation":   {[]*apiv1.WitnessResponse{impossibleNumber}, nil, false},
+		"two of three voters, the third has an invalid answer": {[]*apiv1.WitnessResponse{invalidServer, ready, ready}, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)
-			for i, answer := range c.voters {
+			for i, answer := range tc.voters {
 				n.addPeer(fmt.Sprintf("v%d", i+2), true, answer)
 			}
-			for i, answer := range c.nonVoters {
+			for i, answer := range tc.nonVoters {
 				n.addPeer(fmt.Sprintf("o%d", i+2), false, answer)
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 			defer cancel()
-			if c.isRebuilt {
+			if tc.wantRebuilt {
 				ctx = t.Context()
 			}
 			err := n.recovery.handleUntrusted(ctx, &untrustedError{reason: "a test", requiredLeaves: 40})
 			hasData, _ := dirHasData(n.cfg.Data)
-			if (err == nil) != c.isRebuilt || hasData == c.isRebuilt {
-				t.Errorf("new incarnation: %v (%v), data kept: %v; want a new incarnation: %v", err == nil, err, hasData, c.isRebuilt)
+			if (err == nil) != tc.wantRebuilt || hasData == tc.wantRebuilt {
+				t.Errorf("new incarnation: %v (%v), data kept: %v; want a new incarnation: %v", err == nil, err, hasData, tc.wantRebuilt)
 			}
-			if hour := uint64(time.Now().Add(2 * time.Hour).UnixMilli()); n.recovery.self.Number > hour {
+			if limit := uint64(time.Now().Add(2 * time.Hour).UnixMilli()); n.recovery.self.Number > limit {
 				t.Errorf("the next incarnation is %d, so no later one is possible", n.recovery.self.Number)
 			}
 		})
 	}
 }
 
-// An answer that cannot be true is ignored. If another node can really have seen a later term, the data is untrusted.
+// Impossible responses are ignored. A plausible response with a later term makes the data
+// untrusted.
 func TestInvalidAnswerDoesNotPreventAStart(t *testing.T) {
-	for name, c := range map[string]struct {
-		answer      *apiv1.WitnessResponse
-		isUntrusted bool
+	for name, tc := range map[string]struct {
+		answer        *apiv1.WitnessResponse
+		wantUntrusted bool
 	}{
 		"an invalid server id":      {&apiv1.WitnessResponse{Server: "garbage", Ready: true, Term: 9}, false},
 		"the id of another node":    {&apiv1.WitnessResponse{Server: serverID(risk.ID{9}, 7), Ready: true, Term: 9}, false},
@@ -277,12 +280,12 @@ func TestInvalidAnswerDoesNotPreventAStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)
-			n.addPeer("n2", true, c.answer)
+			n.addPeer("n2", true, tc.answer)
 			n.openState()
 			defer n.store.Close()
 			err := n.recovery.verifyFreshness(t.Context(), logPosition{index: 5, term: 3})
-			if _, isUntrusted := asUntrusted(err); isUntrusted != c.isUntrusted || (err != nil) != c.isUntrusted {
-				t.Errorf("untrusted: %v, want %v", err, c.isUntrusted)
+			if _, isUntrusted := asUntrusted(err); isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
+				t.Errorf("got error %v, want untrusted=%v", err, tc.wantUntrusted)
 			}
 		})
 	}
@@ -294,7 +297,7 @@ func TestPeerWithSeveralAddressesCountsOnce(t *testing.T) {
 	answer := &apiv1.WitnessResponse{Ready: true, Size: 40}
 	n.addPeer("n2", true, answer)
 	n.addPeer("n2", true, answer)
-	n.others[0].Name = "n3" // the node n2 answers at this address, too
+	n.others[0].Name = "n3" // n2 answers at this address too
 	n.addPeer("n4", true, nil)
 	evidence, err := n.recovery.askPeers(t.Context())
 	if ready, needed := n.recovery.rebuildSources(evidence, 40); err != nil || len(ready) != 1 || needed != 2 {

@@ -12,9 +12,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An exception (the institution's own advice about a subject) can be about an address prefix. To find it, checks need
-// a token for prefixes of this length (a scope). So after a new exception with a new scope, the institution's programs
-// must get a new keyring, and checks with tokens of the old keyring are refused.
+// An institution can override the node's advice for an IP prefix. To match the override, a client
+// must send a token for that prefix length, called a scope. The keyring tells clients which scopes
+// to send. So an override with a new scope requires a new keyring, and checks that use the old
+// keyring are rejected.
 func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
 	node := newTestNode(t)
 	ownCaller, otherCaller := node.creds.Identity, Identity{Institution: "other", Role: RoleMember}
@@ -27,9 +28,9 @@ func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
 			Subjects: []*apiv1.Subject{{Kind: "ip", Tokens: []*apiv1.AskedToken{{Epoch: 1, Token: make([]byte, 16), Scope: &apiv1.Scope{Family: 1, Length: 32}}}}}}, caller)
 		return status.Code(err)
 	}
-	addException := func(addresses string) {
+	addException := func(prefix string) {
 		t.Helper()
-		listingToken, err := node.keys.Current().Ring.List(risk.KindIP, addresses)
+		listingToken, err := node.keys.Current().Ring.List(risk.KindIP, prefix)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,7 +42,7 @@ func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
 	addException("203.0.113.0/24")
 	keyringAfter, _ := node.keys.Keyring(node.store, true)
 	otherKeyring, _ := node.keys.Keyring(node.store, false)
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		caller  Identity
 		version uint64
 		want    codes.Code
@@ -50,8 +51,8 @@ func TestTokensWithoutTheScopesOfNewExceptionsAreRefused(t *testing.T) {
 		"the keyring from after the exception":                  {ownCaller, keyringAfter.ScopesVersion, codes.OK},
 		"another institution, whose keyring has no such scopes": {otherCaller, otherKeyring.ScopesVersion, codes.OK},
 	} {
-		if got := check(c.caller, c.version); got != c.want {
-			t.Errorf("%s: %v, want %v", name, got, c.want)
+		if got := check(tc.caller, tc.version); got != tc.want {
+			t.Errorf("%s: got %v, want %v", name, got, tc.want)
 		}
 	}
 	if len(keyringAfter.Scopes) != len(keyringBefore.Scopes)+1 || len(otherKeyring.Scopes) != len(keyringBefore.Scopes) || otherKeyring.ScopesVersion != keyringBefore.ScopesVersion {

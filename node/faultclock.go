@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A test can set the clock of a node ahead. The difference is in a file next to the socket with which tests control the
-// node's faults. The node reads this file when it starts.
+// clockOffsetFile returns the file that tests use to move a node's clock forward. It is next to the
+// node's fault injection socket, faultControl, and is read at startup.
 
 func clockOffsetFile(faultControl string) string { return faultControl + ".ahead" }
 
@@ -32,8 +32,8 @@ func readClockOffset(faultControl string) (time.Duration, error) {
 	return ahead, nil
 }
 
-// SetAhead sets the clock of a node in a test network ahead by a duration. The change takes effect at the node's next
-// start. faultControl is the path of the node's fault control socket.
+// SetAhead advances the clock of a test node by duration, starting with the node's next start.
+// faultControl is the path of the node's fault injection socket.
 func SetAhead(faultControl string, duration time.Duration) error {
 	ahead, err := readClockOffset(faultControl)
 	if err != nil {
@@ -42,12 +42,12 @@ func SetAhead(faultControl string, duration time.Duration) error {
 	return ResetAhead(faultControl, ahead+duration)
 }
 
-// ResetAhead is [SetAhead], but counts from the clock of the machine, whatever was set before.
+// ResetAhead is like [SetAhead], but replaces the current offset instead of adding to it.
 func ResetAhead(faultControl string, ahead time.Duration) error {
 	return os.WriteFile(clockOffsetFile(faultControl), []byte(ahead.String()+"\n"), 0o600)
 }
 
-// applyClockOffset sets the clock of an environment ahead by the difference in the file.
+// applyClockOffset adds the saved offset to e.Now.
 func (e *Environment) applyClockOffset(faultControl string) error {
 	ahead, err := readClockOffset(faultControl)
 	if now := e.Now; ahead != 0 {

@@ -32,8 +32,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// features has the services for an institution's people and programs. Each service is in a subdirectory
-// of this package. Each feature is created once, with the node's env and the parts that it needs.
+// features holds the services that a node offers to an institution's staff and programs. Each
+// service is implemented in a subpackage and is created once.
 type features struct {
 	env          *env.Env
 	checkService func() *serving.Service // returns the same service each time, once the node is open
@@ -57,8 +57,8 @@ type features struct {
 	usual        *usual.Keeper
 }
 
-// newEnv returns the env for the features. The node's certificate must be loaded. Nodes may be called
-// only after the state was opened.
+// newEnv returns the environment shared by the features. The node's certificate must be loaded. The
+// function Env.Nodes must not be called before the state is open.
 func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
 		Nodes:  func() ([]*risk.PutNode, error) { return n.store.Nodes() },
@@ -74,7 +74,7 @@ func (n *Node) openFeatures() (err error) {
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		answer := n.Status()
 		if req.Process != "" {
-			n.replication.answerWhetherTwice(ctx, req, answer)
+			n.replication.answerDuplicateQuery(ctx, req, answer)
 		}
 		return answer
 	})
@@ -134,9 +134,8 @@ func (c lazyCheckService) Bears(ctx context.Context, req *apiv1.CheckRequest, ca
 	return c().Bears(ctx, req, caller)
 }
 
-// openPartners opens the service that exchanges messages with partners, which are other institutions. If
-// this node's clock is known to be wrong, the service uses the corrected time, because partners refuse
-// messages from the future.
+// openPartners opens the service that exchanges messages with other institutions. The service uses
+// the corrected clock, because recipients reject messages with a future timestamp.
 func (n *Node) openPartners() (*partners.Service, error) {
 	e := *n.features.env
 	e.Now = func() time.Time {
@@ -192,7 +191,8 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.usual.Run(ctx) })
 }
 
-// flush writes data that features have only in memory. A node that ends as in a crash writes nothing.
+// flush writes the features' buffered data to disk. It does nothing if abandoned is true, which
+// simulates a crash.
 func (f *features) flush(abandoned bool) error {
 	if abandoned {
 		return nil

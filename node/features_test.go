@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The journal has the answers of this node, for alerts about earlier payments. A node that must end as if it was killed
-// must not write the last answers to it.
+// The journal records the node's answers. A node that simulates a crash must not flush buffered
+// answers to the journal.
 func TestAbandonedNodeWritesNoJournal(t *testing.T) {
 	node := newTestNode(t)
 	if _, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: "T-1"},
@@ -16,10 +16,10 @@ func TestAbandonedNodeWritesNoJournal(t *testing.T) {
 	}
 	for _, test := range []struct {
 		abandoned bool
-		answers   int
+		wantNotes int
 	}{{true, 0}, {false, 1}} {
-		if err := node.features.flush(test.abandoned); err != nil || int(node.features.lookback.Stats().Notes) != test.answers {
-			t.Errorf("abandoned %v: %d answers are in the journal, want %d; %v", test.abandoned, node.features.lookback.Stats().Notes, test.answers, err)
+		if err := node.features.flush(test.abandoned); err != nil || int(node.features.lookback.Stats().Notes) != test.wantNotes {
+			t.Errorf("abandoned %v: %d answers are in the journal, want %d; %v", test.abandoned, node.features.lookback.Stats().Notes, test.wantNotes, err)
 		}
 	}
 }

@@ -179,7 +179,7 @@ const noNetwork = "this node has no network yet: "
 // node has anything, there was no network.
 func (r *recovery) verifyNoNetworkExists(ctx context.Context) error {
 	others := founders(r.founding.commands, r.id)
-	evidence, _ := gatherEvidence(ctx, r.peers, r.id, addressesOf(others))
+	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(others))
 	var silent []string
 	for _, p := range others {
 		seen, ok := evidence[p.identity(r.creds.Identity.Network)]

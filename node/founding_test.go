@@ -16,7 +16,7 @@ func TestFoundingFileOfAnotherNetworkIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if list, err := loadFounding(path, signed.ID()); err != nil || len(list) != 2 {
-		t.Errorf("read %d commands, %v", len(list), err)
+		t.Errorf("got %d commands, %v; want 2", len(list), err)
 	}
 	if _, err := loadFounding(path, risk.Hash{1}); err == nil {
 		t.Error("the founding file of another network was accepted")

@@ -8,20 +8,22 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// A node regularly asks the leader for the index that a majority has committed. Once the view has this index, it has
-// everything that was committed at the time of the question. The age of the node's data counts from that time.
+// A node periodically asks the leader for the commit index. Once the view that serves payment
+// checks reaches that index, the view contains everything committed before the request. The age of
+// the node's data is measured from the time of the request.
 
-// commitMark says that no entry after an index was committed at a time.
+// commitMark records that, at the given time, nothing beyond index was committed.
 type commitMark struct {
 	at    time.Time
 	index uint64
 }
 
-// pendingMarks has the marks whose index is not in the view yet, the oldest first. During an import, a node may always
-// be a little behind the newest mark. It still reaches the older ones, so its data does not become stale.
+// pendingMarks holds the marks that the view has not reached yet, oldest first. During a large
+// import, a node may never reach the newest mark. It still reaches the older marks, so its data
+// does not become stale.
 type pendingMarks []commitMark
 
-// maxPendingMarks limits the marks of a node that applies nothing.
+// maxPendingMarks bounds the queue on a node that has stopped applying entries.
 const maxPendingMarks = 1024
 
 func (marks *pendingMarks) add(m commitMark) {
@@ -39,7 +41,8 @@ func (marks pendingMarks) lag(now time.Time) time.Duration {
 	return max(0, now.Sub(marks[0].at))
 }
 
-// reach removes the marks up to an index, and returns the time of the newest of them. It returns false if there is none.
+// reach removes the marks up to index, and returns the time of the last mark removed. It returns
+// false if it removed none.
 func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 	for len(*marks) > 0 && (*marks)[0].index <= index {
 		at, ok, *marks = (*marks)[0].at, true, (*marks)[1:]
@@ -47,12 +50,12 @@ func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 	return at, ok
 }
 
-// freshen keeps the age of the view up to date, until the context ends.
+// freshen keeps the view's age up to date until ctx is done.
 func (n *Node) freshen(ctx context.Context) error {
 	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
 		if err := n.keys.Missing(); err != nil {
 			if hasCaughtUp {
-				n.stop(err) // the epoch of the missing key is still open
+				n.stop(err) // a token key that is still in use is missing
 			}
 			return
 		}
@@ -67,11 +70,12 @@ func (n *Node) freshen(ctx context.Context) error {
 	return nil
 }
 
-// onReached is called when the view has everything that was committed at a time. HasCaughtUp is true if this is the time
-// of the newest question.
+// onReached is called when the view contains everything committed before the given time.
+// hasCaughtUp is true if no marks are pending.
 type onReached func(at time.Time, hasCaughtUp bool)
 
-// followLeader asks the leader for marks, and calls reached when the view gets to one, until the context ends.
+// followLeader polls the leader for marks until ctx is done, and calls reached whenever the view
+// reaches a mark.
 func (r *replication) followLeader(ctx context.Context, reached onReached) {
 	var pending pendingMarks
 	for {
@@ -79,7 +83,7 @@ func (r *replication) followLeader(ctx context.Context, reached onReached) {
 		if mark, isValid := r.askCommitMark(ctx, pending.lag(r.now())); !isValid {
 			pending = nil
 		} else if pending.add(mark); r.awaitMarks(ctx, &pending, reached) {
-			pause = 0 // awaitMarks has waited
+			pause = 0 // awaitMarks has already waited
 		}
 		if !env.Pause(ctx, pause) {
 			return
@@ -90,12 +94,13 @@ func (r *replication) followLeader(ctx context.Context, reached onReached) {
 // markPoll is how often awaitMarks compares the view with the marks.
 const markPoll = 10 * time.Millisecond
 
-// awaitMarks waits until the view has reached all marks. It returns true if marks are left when the next question is due.
+// awaitMarks waits until the view reaches all marks or the next request is due. It reports whether
+// marks are still pending.
 func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, reached onReached) (isBehind bool) {
 	for i := range max(1, int(r.cfg.Stale.AskEvery/markPoll)) {
 		index := r.viewIndex()
-		// Applied also counts raft's own entries, which no view gets. But it reads the next entry of the log, which
-		// is a whole report under load. So it is called only every tenth time.
+		// Unlike the view, raft.Applied also counts raft's internal entries. But it reads the next
+		// log entry, which can be large, so call it only on every tenth iteration.
 		if i%10 == 0 && index < (*pending)[len(*pending)-1].index {
 			index = max(index, r.raft.Applied())
 		}
@@ -109,17 +114,17 @@ func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, rea
 	return true
 }
 
-// viewIndex returns the last index in the view that checks use. The state has an index earlier: after a snapshot, checks
-// use the old view until the new filter is built.
+// viewIndex returns the last log index in the view. The view can lag behind the store: after a
+// snapshot, checks use the old view until the new lookup filter is built.
 func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
 
-// askCommitMark asks the leader for the index that a majority has committed. IsValid is false if there is no answer, or
-// if this node must not rely on it. For example, entries that are applied here were committed. So a leader that has
-// committed less has another history.
+// askCommitMark asks the leader for the commit index. isValid is false if the request fails or the
+// response cannot be trusted. For example, a leader whose commit index is below our applied index
+// must have a different history.
 func (r *replication) askCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
-	asked, applied := r.now(), r.store.Position().Index
-	index, common, err := r.readIndex(ctx, lag)
+	requestedAt, applied := r.now(), r.store.Position().Index
+	index, leaderTime, err := r.readIndex(ctx, lag)
 	isValid = err == nil && index >= applied && loadError(&r.recovery.ahead) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
-		(common.at.IsZero() || r.clocks.compareWithLeader(common, asked, r.now()))
-	return commitMark{asked, index}, isValid && r.checkpoints.diverged.Load() == nil
+		(leaderTime.at.IsZero() || r.clocks.compareWithLeader(leaderTime, requestedAt, r.now()))
+	return commitMark{requestedAt, index}, isValid && r.checkpoints.diverged.Load() == nil
 }

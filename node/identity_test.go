@@ -13,12 +13,12 @@ func TestAnotherNodeAtTheAddressIsRefused(t *testing.T) {
 	answer := &apiv1.WitnessResponse{Ready: true, Size: 40}
 	n.addPeer("n2", true, answer)
 	n.addPeer("n3", true, answer)
-	swapped := nodeAddress{"member", "n2", n.others[1].API} // n3 listens there
-	if got, _ := evidenceFrom(t.Context(), n.peers, n.id, swapped); got != nil {
-		t.Errorf("asked for n2, %s answered", got.from.Name)
+	swapped := nodeAddress{"member", "n2", n.others[1].API} // n3's address
+	if got, _ := callWitness(t.Context(), n.peers, n.id, swapped); got != nil {
+		t.Errorf("dialing n2 at n3's address: got a response from %s, want none", got.from.Name)
 	}
-	if got, _ := evidenceFrom(t.Context(), n.peers, n.id, nodeAddress{"member", "n3", n.others[1].API}); got == nil || got.from.Name != "n3" {
-		t.Errorf("asked for n3, %v answered", got)
+	if got, _ := callWitness(t.Context(), n.peers, n.id, nodeAddress{"member", "n3", n.others[1].API}); got == nil || got.from.Name != "n3" {
+		t.Errorf("dialing n3: got %v, want a response from n3", got)
 	}
 }
 
@@ -35,9 +35,9 @@ func TestNodeMayAskOnlyAboutItself(t *testing.T) {
 			t.Errorf("n2 asks about the node %q: %v", node, err)
 		}
 	}
-	stranger := n2
-	stranger.Institution = "hub"
-	if err := a.requireRecord(stranger); err == nil || a.requireRecord(n2) != nil {
+	impostor := n2
+	impostor.Institution = "hub"
+	if err := a.requireRecord(impostor); err == nil || a.requireRecord(n2) != nil {
 		t.Errorf("a node with a recorded name, but of another institution: %v", err)
 	}
 }

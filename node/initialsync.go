@@ -10,13 +10,14 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// A node that starts without data reads the ledger from its beginning (the initial sync). During this time, it does not
-// know nodes that joined later, and one of them may be the leader. So it accepts servers without a record if they have
-// a valid certificate. This is safe, because the node has no data to lose, and answers no checks before it has compared
-// its ledger with the other nodes' ledgers.
+// A node that starts without data reads the ledger from the beginning; this is the initial sync.
+// Until it finishes, the node has no record of members that joined later, although one of them may
+// be the leader. So during the initial sync it accepts any server with a valid certificate. This is
+// safe because the node has no data to lose, and answers no payment checks until it has compared
+// its ledger with its peers.
 
-// initialSync says whether the initial sync is still running. While it runs, a file exists, so that the node continues
-// the initial sync after a restart.
+// initialSync tracks whether the initial sync is in progress. A marker file preserves this state
+// across restarts.
 type initialSync struct {
 	file      string
 	isRunning atomic.Bool
@@ -24,8 +25,8 @@ type initialSync struct {
 
 const initialSyncFile = "initial-sync"
 
-// load is called when the node starts. If the node has no data, an initial sync begins, and load writes the file. If
-// the file exists, the initial sync of the last start continues.
+// load is called at startup. It begins an initial sync if the node has no data, and resumes one if
+// the marker file exists.
 func (s *initialSync) load(anchorDir string, hasNoData bool) error {
 	s.file = filepath.Join(anchorDir, initialSyncFile)
 	if hasNoData {
@@ -38,8 +39,8 @@ func (s *initialSync) load(anchorDir string, hasNoData bool) error {
 	return nil
 }
 
-// finish ends the initial sync, if it is running. It is called whenever this node has confirmed that it has the same
-// data as the leader.
+// finish ends the initial sync, if any. It is called whenever the node has caught up with the
+// leader.
 func (s *initialSync) finish() error {
 	if !s.isRunning.Swap(false) {
 		return nil

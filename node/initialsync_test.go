@@ -6,9 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Node n7 was replaced by a machine with a new id, which is the leader now. A new node reads the ledger from its
-// beginning, so it has no record of the new id yet. During its initial sync, it must still accept the leader. SpeaksFor
-// returns an error if a peer is not allowed to use a server id.
+// Node n7 was replaced by a machine with a new id, which is now the leader. A new node has not yet
+// read the record of the new id, but must accept the leader during its initial sync.
 func TestNewNodeFollowsAServerWithoutARecord(t *testing.T) {
 	node := newTestNode(t)
 	record := &risk.PutNode{Node: risk.ID{7}, Name: "n7", Institution: "hub", Raft: "a:1", API: "a:2", HTTP: "a:3", Suffrage: risk.Voter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
@@ -19,7 +18,7 @@ func TestNewNodeFollowsAServerWithoutARecord(t *testing.T) {
 	expectMayUse := func(p raftPeer, server string, want bool) {
 		t.Helper()
 		if err := p.SpeaksFor(server); (err == nil) != want {
-			t.Errorf("%s for %s: %v", p.identity.Name, server, err)
+			t.Errorf("%s using server id %s: unexpected result %v", p.identity.Name, server, err)
 		}
 	}
 	initial, anchorDir := &node.recovery.initial, t.TempDir()
@@ -27,12 +26,12 @@ func TestNewNodeFollowsAServerWithoutARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectMayUse(n7, unknownServer, false)
-	for _, hasNoData := range []bool{true, false} { // at the first start, and after a restart
+	for _, hasNoData := range []bool{true, false} { // first start, then restart
 		if err := initial.load(anchorDir, hasNoData); err != nil {
 			t.Fatal(err)
 		}
 		expectMayUse(n7, unknownServer, true)
-		expectMayUse(n9, recordedServer, false) // no other node may use the id of a recorded node
+		expectMayUse(n9, recordedServer, false) // a known id stays reserved for its node
 	}
 	if err := initial.finish(); err != nil {
 		t.Fatal(err)

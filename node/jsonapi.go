@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// registerInstitutionServices adds the services for people and programs of institutions. All their methods except streams
-// are also available as JSON. The keyring service is not among these services, because it returns token keys.
+// registerInstitutionServices registers the services that institutions call. All of their unary
+// methods are also served as JSON. The keyring service is deliberately excluded, because it returns
+// secret keys.
 func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks *serving.Service) {
 	checks.Register(server)
 	apiv1.RegisterCommandsServer(server, &commandService{replication: n.replication, institution: n.institution, metrics: n.metrics, ready: n.ready})
@@ -22,8 +23,8 @@ func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks 
 	apiv1.RegisterBrakesServer(server, n.rules.brake)
 }
 
-// jsonAPI answers POST /SERVICE/METHOD. Each method has the same permissions as over gRPC. It refuses requests from
-// web pages of other origins, because browsers send the client certificate with them, too.
+// jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin
+// requests, because browsers attach the client certificate to those too.
 func (n *Node) jsonAPI() http.Handler {
 	return http.NewCrossOriginProtection().Handler(n.jsonMethods())
 }
@@ -36,7 +37,7 @@ func (n *Node) jsonMethods() *connect.Handler {
 	return handler
 }
 
-// describeAPI answers with the OpenAPI description of jsonAPI.
+// describeAPI serves the OpenAPI description of jsonAPI.
 func describeAPI(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = w.Write(apiv1.OpenAPI)

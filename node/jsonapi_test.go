@@ -10,12 +10,12 @@ import (
 )
 
 func TestOpenAPIDescribesAllMethods(t *testing.T) {
-	var described struct{ Paths map[string]any }
-	if err := json.Unmarshal(apiv1.OpenAPI, &described); err != nil {
+	var spec struct{ Paths map[string]any }
+	if err := json.Unmarshal(apiv1.OpenAPI, &spec); err != nil {
 		t.Fatal(err)
 	}
-	answered := newTestNode(t).jsonMethods().Paths()
-	if want := slices.Sorted(maps.Keys(described.Paths)); !slices.Equal(answered, want) {
-		t.Errorf("the node answers %v; the description has %v", answered, want)
+	got := newTestNode(t).jsonMethods().Paths()
+	if want := slices.Sorted(maps.Keys(spec.Paths)); !slices.Equal(got, want) {
+		t.Errorf("got paths %v, want the OpenAPI paths %v", got, want)
 	}
 }

@@ -17,12 +17,12 @@ func TestTokenKeyFileIsReadStrictly(t *testing.T) {
 	if err != nil || len(got) != 2 || got[0] != want[0] || got[1] != want[1] {
 		t.Errorf("read back %v, %v", got, err)
 	}
-	for name, text := range map[string]string{"an empty file": "", "a short key": "1 abcd\n", "a key without the number of its epoch": "x " + strings.Repeat("0", 64) + "\n"} {
+	for name, text := range map[string]string{"an empty file": "", "a short key": "1 abcd\n", "a non-numeric epoch": "x " + strings.Repeat("0", 64) + "\n"} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := LoadTokenKeys(path); err == nil || strings.Contains(err.Error(), "abcd") {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: got %v, want an error that does not reveal the key", name, err)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// knownPeer is an entry about another node in a list of knownPeers.
+// knownPeer describes another node of the network.
 type knownPeer struct {
 	Institution string `json:"institution"`
 	Name        string `json:"name"`
@@ -28,14 +28,14 @@ func (p *knownPeer) identity(network string) Identity {
 	return Identity{Network: network, Institution: p.Institution, Role: RoleNode, Name: p.Name}
 }
 
-// knownPeers finds the other nodes of the network. The store has a record of each node. The same list is saved in
-// two files, so that this node finds the other nodes even if it cannot read its store. These files need no
-// protection, because each node must show its certificate.
+// knownPeers finds the other nodes of the network. The store holds a record for each node. The list
+// is also saved in two files, so that peers can be found even if the store is unreadable. The files
+// need no integrity protection, because peers are authenticated by their certificates.
 type knownPeers struct {
 	self     risk.ID
-	dirs     []string       // directories with this file; the first has the newest
-	founding []*risk.Signed // commands that have founded the network
-	store    *store.Store   // nil until it is open
+	dirs     []string       // directories that hold peersFile, newest first
+	founding []*risk.Signed // the network's first commands
+	store    *store.Store   // nil until the store is open
 }
 
 const peersFile = "peers.json"
@@ -44,13 +44,13 @@ func newKnownPeers(cfg *Config, self risk.ID, founding []*risk.Signed) *knownPee
 	return &knownPeers{self: self, dirs: []string{cfg.Anchor, cfg.Data}, founding: founding}
 }
 
-// save writes the list in the store to the two files.
+// save copies the list of peers from the store to both files.
 func (k *knownPeers) save() error {
-	recorded, err := k.recorded()
-	if err != nil || len(recorded) == 0 {
+	list, err := k.fromStore()
+	if err != nil || len(list) == 0 {
 		return err
 	}
-	text, err := json.Marshal(recorded)
+	text, err := json.Marshal(list)
 	if err != nil {
 		return err
 	}
@@ -66,8 +66,8 @@ func (k *knownPeers) save() error {
 	return nil
 }
 
-// recorded returns the other nodes that have a record in the store.
-func (k *knownPeers) recorded() ([]knownPeer, error) {
+// fromStore returns the peers that have a record in the store.
+func (k *knownPeers) fromStore() ([]knownPeer, error) {
 	nodes, err := k.store.Nodes()
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (k *knownPeers) recorded() ([]knownPeer, error) {
 	return list, nil
 }
 
-func savedPeers(dir string) []knownPeer {
+func readPeersFile(dir string) []knownPeer {
 	var list []knownPeer
 	text, err := os.ReadFile(filepath.Join(dir, peersFile))
 	if err != nil || json.Unmarshal(text, &list) != nil {
@@ -90,7 +90,7 @@ func savedPeers(dir string) []knownPeer {
 	return list
 }
 
-// founders returns the other nodes that the founding commands of the network contain.
+// founders returns the peers registered by the network's first commands.
 func founders(founding []*risk.Signed, self risk.ID) []knownPeer {
 	var list []knownPeer
 	for _, signed := range founding {
@@ -105,15 +105,15 @@ func founders(founding []*risk.Signed, self risk.ID) []knownPeer {
 	return list
 }
 
-// lists returns all lists, the newest first: from the anchor directory, the data directory, the store and the
-// founding commands.
+// lists returns the peer lists from all sources, newest first: the two files, the store, and the
+// network's first commands.
 func (k *knownPeers) lists() (all [][]knownPeer) {
 	for _, dir := range k.dirs {
-		all = append(all, savedPeers(dir))
+		all = append(all, readPeersFile(dir))
 	}
 	if k.store != nil {
-		recorded, _ := k.recorded() // if it fails, the saved lists are used
-		all = append(all, recorded)
+		list, _ := k.fromStore() // on error, rely on the files
+		all = append(all, list)
 	}
 	return append(all, founders(k.founding, k.self))
 }
@@ -128,11 +128,11 @@ func (k *knownPeers) newest() []knownPeer {
 	return nil
 }
 
-// addresses returns all addresses in all lists, because a node may have moved.
-func (k *knownPeers) addresses() []nodeAddress { return addressesOf(k.lists()...) }
+// addresses returns the addresses from all lists, because a node may have moved.
+func (k *knownPeers) addresses() []nodeAddress { return uniqueAddresses(k.lists()...) }
 
-// addressesOf returns the addresses in some lists. It returns an address that is in several lists only once.
-func addressesOf(lists ...[]knownPeer) []nodeAddress {
+// uniqueAddresses returns the distinct addresses in the given lists.
+func uniqueAddresses(lists ...[]knownPeer) []nodeAddress {
 	var addresses []nodeAddress
 	for _, p := range slices.Concat(lists...) {
 		addresses = append(addresses, nodeAddress{p.Institution, p.Name, p.API})

@@ -17,22 +17,23 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If a network has lost most of its voters, it can be recovered with the data of one remaining node. LackedData
-// describes commands of another node that would be lost in a recovery with the data of this node.
+// LackedData describes commands that another node has and this node does not. A network that has
+// lost most of its voters can be recovered from the data of one surviving node. If it were
+// recovered from this node, these commands would be lost.
 type LackedData struct {
-	Node        string    // name of the other node; empty if no node has more data
+	Node        string    // the other node; empty if no node has more data
 	Institution string    // institution that runs the other node
-	Size        uint64    // number of leaves in its ledger
+	Size        uint64    // number of entries (leaves) in its ledger
 	Confirmed   string    // institutions that cosigned this size: "hub, member-1"
-	Leaves      uint64    // number of these leaves that this node lacks
-	Since       time.Time // time of the first of these leaves; may be zero
-	// Forked means that the other ledger does not continue this node's ledger: they begin with the same leaves, and
-	// then differ. Leaves is the number of the other ledger's leaves from the first difference on.
+	Leaves      uint64    // number of those entries that this node lacks
+	Since       time.Time // time of the first missing entry; zero if unknown
+	// Forked is true if the two ledgers diverge after a common prefix. Leaves then counts the other
+	// ledger's entries after that prefix.
 	Forked bool
 }
 
-// LackedDataError returns an error if another node can prove that it has more data, because the network must then not
-// be recovered with this node's data. The error says what to do instead.
+// LackedDataError returns an error if another node has proven that it has more data. In that case
+// the network must not be recovered from this node. The error says what to do instead.
 func (info *RecoverInfo) LackedDataError() error {
 	lacked := &info.ProvenData
 	switch {
@@ -55,7 +56,7 @@ func (lacked *LackedData) since() string {
 
 // findLackedData compares this node's data with the ledgers of all other running nodes.
 func (info *RecoverInfo) findLackedData(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) error {
-	ledgers, err := ledgersOfOthers(ctx, cfg, creds, s)
+	ledgers, err := fetchPeerLedgers(ctx, cfg, creds, s)
 	if err != nil {
 		return err
 	}
@@ -65,21 +66,22 @@ func (info *RecoverInfo) findLackedData(ctx context.Context, cfg *Config, creds 
 	}
 	for _, peerLedger := range ledgers {
 		defer peerLedger.Close()
-		more := moreDataOf(ctx, peerLedger, s, logged)
+		extra := findExtraData(ctx, peerLedger, s, logged)
 		largest := &info.ProvenData
 		if !peerLedger.IsCosigned() {
 			largest = &info.ClaimedData
 		}
-		// Prefer a ledger that continues this node's ledger, because it can be fetched.
-		if more.Node != "" && (largest.Node == "" || largest.Forked && !more.Forked || largest.Forked == more.Forked && more.Size > largest.Size) {
-			*largest = more
+		// Prefer a ledger that extends ours over a forked ledger, because only the former can be
+		// fetched.
+		if extra.Node != "" && (largest.Node == "" || largest.Forked && !extra.Forked || largest.Forked == extra.Forked && extra.Size > largest.Size) {
+			*largest = extra
 		}
 	}
 	return ctx.Err() // an interrupted comparison is incomplete
 }
 
-// ledgersOfOthers returns the ledgers of all other nodes that answer with a signed checkpoint.
-func ledgersOfOthers(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (signedLedgers []*peerledger.SignedLedger, err error) {
+// fetchPeerLedgers returns the ledgers of all peers that respond with a signed size and root hash.
+func fetchPeerLedgers(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (signedLedgers []*peerledger.SignedLedger, err error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
 		return nil, err
@@ -89,12 +91,12 @@ func ledgersOfOthers(ctx context.Context, cfg *Config, creds *Credentials, s *st
 		return nil, err
 	}
 	ledgers := make([]*peerledger.SignedLedger, len(nodes))
-	var wait sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, record := range nodes {
 		if record.Node.String() == cfg.ID {
 			continue
 		}
-		wait.Go(func() {
+		wg.Go(func() {
 			p := peerledger.New(creds, Environment{}.withDefaults().Dial, record)
 			signed, err := p.Checkpoint(ctx, network.Origin, nodes)
 			if err != nil {
@@ -104,7 +106,7 @@ func ledgersOfOthers(ctx context.Context, cfg *Config, creds *Credentials, s *st
 			ledgers[i] = signed
 		})
 	}
-	wait.Wait()
+	wg.Wait()
 	for _, l := range ledgers {
 		if l != nil {
 			signedLedgers = append(signedLedgers, l)
@@ -113,16 +115,16 @@ func ledgersOfOthers(ctx context.Context, cfg *Config, creds *Credentials, s *st
 	return signedLedgers, nil
 }
 
-// loggedCommands has the hashes of commands that are in the raft log, but not in the store yet.
+// loggedCommands is the set of hashes of commands that are in the raft log but not yet applied.
 type loggedCommands map[risk.Hash]bool
 
-// commandsInLog returns the commands that are only in the log. After a crash there can be many such commands. They are
-// not lost, because a recovery applies them first.
+// commandsInLog returns the commands that are in the raft log but not yet applied. There can be
+// many after a crash. They are not lost, because recovery applies them first.
 func commandsInLog(cfg *Config, s *store.Store) (loggedCommands, error) {
 	commands := loggedCommands{}
 	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.PositionOf(s.Position()), func(e consensus.Entry) error {
 		if e.Kind == consensus.Command {
-			if entry, err := risk.DecodeEntry(e.Data); err == nil { // an invalid entry adds no leaf
+			if entry, err := risk.DecodeEntry(e.Data); err == nil { // invalid entries never reach the ledger
 				commands[risk.Hash(ledger.LeafHash(entry.Signed.Header))] = true
 			}
 		}
@@ -135,20 +137,21 @@ func (logged loggedCommands) has(leaf *risk.Leaf) bool {
 	return logged[risk.Hash(ledger.LeafHash(leaf.Header))]
 }
 
-// moreDataOf describes the commands of another node that this node has neither in its store nor in its log.
-func moreDataOf(ctx context.Context, l *peerledger.SignedLedger, s *store.Store, logged loggedCommands) LackedData {
-	ownHead := s.Head()
+// findExtraData describes the commands in the peer's ledger l that are in neither the local store
+// nor the local raft log.
+func findExtraData(ctx context.Context, l *peerledger.SignedLedger, s *store.Store, logged loggedCommands) LackedData {
+	localHead := s.Head()
 	lacked := LackedData{Node: l.Node.Name, Institution: l.Node.Institution, Size: l.Size, Confirmed: strings.Join(l.Cosigners, ", ")}
-	from := ownHead.Size
-	switch relation, err := l.Compare(ctx, ownHead, s.Hashes); {
-	case err != nil && l.Size > ownHead.Size:
-		lacked.Leaves = l.Size - ownHead.Size // the node does not answer any more
+	from := localHead.Size
+	switch relation, err := l.Compare(ctx, localHead, s.Hashes); {
+	case err != nil && l.Size > localHead.Size:
+		lacked.Leaves = l.Size - localHead.Size // the peer stopped responding
 		return lacked
 	case err != nil, relation == peerledger.Equal, relation == peerledger.Shorter:
 		return LackedData{}
 	case relation == peerledger.Forked:
 		lacked.Forked = true
-		from = countCommonLeaves(ctx, l, ownHead, s.Hashes)
+		from = countCommonLeaves(ctx, l, localHead, s.Hashes)
 	case len(logged) > 0:
 		from = searchFirst(from, l.Size, func(index uint64) bool {
 			leaf, err := l.Leaf(ctx, index)
@@ -156,7 +159,7 @@ func moreDataOf(ctx context.Context, l *peerledger.SignedLedger, s *store.Store,
 		})
 	}
 	if lacked.Leaves = l.Size - from; lacked.Leaves == 0 {
-		return LackedData{} // the log has all these commands
+		return LackedData{} // all of them are in the raft log
 	}
 	if first, err := l.Leaf(ctx, from); err == nil {
 		lacked.Since = time.UnixMilli(first.At)
@@ -164,19 +167,18 @@ func moreDataOf(ctx context.Context, l *peerledger.SignedLedger, s *store.Store,
 	return lacked
 }
 
-// countCommonLeaves returns the number of leaves at the beginning of two ledgers that are the same in both. If a
-// part cannot be read, it counts as different.
-func countCommonLeaves(ctx context.Context, l *peerledger.SignedLedger, ownHead risk.Head, hashes ledger.HashReader) uint64 {
+// countCommonLeaves returns the length of the common prefix of two ledgers. A part that cannot be
+// read counts as different.
+func countCommonLeaves(ctx context.Context, l *peerledger.SignedLedger, localHead risk.Head, hashes ledger.HashReader) uint64 {
 	peerHashes := l.Hashes(ctx)
-	return searchFirst(1, min(ownHead.Size, l.Size), func(size uint64) bool {
-		ownRoot, err := ledger.RootAt(size, hashes)
-		otherRoot, readErr := ledger.RootAt(size, peerHashes)
-		return err != nil || readErr != nil || ownRoot != otherRoot
+	return searchFirst(1, min(localHead.Size, l.Size), func(size uint64) bool {
+		localRoot, err := ledger.RootAt(size, hashes)
+		peerRoot, readErr := ledger.RootAt(size, peerHashes)
+		return err != nil || readErr != nil || localRoot != peerRoot
 	}) - 1
 }
 
-// searchFirst returns the first number from which on matches returns true. It searches from <= number < to, and returns
-// to if there is none.
+// searchFirst is like sort.Search for the range [from, to).
 func searchFirst(from, to uint64, matches func(n uint64) bool) uint64 {
 	return from + uint64(sort.Search(int(to-from), func(i int) bool { return matches(from + uint64(i)) }))
 }

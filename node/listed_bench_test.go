@@ -17,8 +17,8 @@ const benchListed = 100_000
 
 func benchPhone(i int) string { return fmt.Sprintf("+86138%08d", i) }
 
-// newNodeWithListings returns a node with benchListed listed phones. It also returns the first listing of each command.
-// All commands except the last have risk.MaxItems listings.
+// newNodeWithListings returns a node with benchListed blacklisted phone numbers, and the id of the
+// first listing of each command. Every command except the last contains risk.MaxItems listings.
 func newNodeWithListings(b *testing.B) (node *testNode, firstListings []risk.ListingID) {
 	node = newTestNode(b)
 	for i := 0; i < benchListed; i += risk.MaxItems {
@@ -31,8 +31,8 @@ func newNodeWithListings(b *testing.B) (node *testNode, firstListings []risk.Lis
 	return node, firstListings
 }
 
-// restoreFromBackup writes the node's data to new files. Otherwise the result of a benchmark would depend on how the
-// database badger has distributed the data over its files.
+// restoreFromBackup rewrites the node's data into new files, so that results do not depend on the
+// state of badger's compaction.
 func (node *testNode) restoreFromBackup(b *testing.B) {
 	file, err := os.Create(filepath.Join(b.TempDir(), "backup"))
 	if err == nil {
@@ -60,7 +60,7 @@ func (node *testNode) restoreFromBackup(b *testing.B) {
 	node.checker.SetFresh(node.at)
 }
 
-// listedBatches returns encoded batches of checks. Each check has a listed phone.
+// listedBatches returns encoded batches of checks, each for a blacklisted phone number.
 func (node *testNode) listedBatches() (batches [][]byte) {
 	keys := node.keys.Current()
 	for batch := range 32 {
@@ -86,7 +86,7 @@ func (node *testNode) listedBatches() (batches [][]byte) {
 	return batches
 }
 
-// answerBatches measures how fast the node answers batches. It does not record the answers.
+// answerBatches measures how fast the node answers batches, with the journal of answers disabled.
 func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
 	journal := node.features.lookback
 	defer func() { node.features.lookback = journal }()
@@ -101,7 +101,8 @@ func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
 	}
 }
 
-// BenchmarkListed measures checks of listed phones, and checks of subjects without a listing.
+// BenchmarkListed measures checks of blacklisted phone numbers ("hit") and of unlisted subjects
+// ("clean").
 func BenchmarkListed(b *testing.B) {
 	node, _ := newNodeWithListings(b)
 	node.restoreFromBackup(b)

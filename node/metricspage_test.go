@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/node/alarms"
 )
 
-// alert is a rule of monitoring/alerts.yml.
+// alert is a rule in monitoring/alerts.yml.
 type alert struct {
 	Alert, Expr, For string
 	Labels           struct{ Severity string }
@@ -41,15 +41,15 @@ func readAlerts(t *testing.T) (list []alert) {
 
 type metric struct{ name, kind, labels, help string }
 
-var description = regexp.MustCompile(`fqName: "([^"]+)", help: ("(?:[^"\\]|\\.)*"), .*variableLabels: \{(.*)\}\}$`)
+var descPattern = regexp.MustCompile(`fqName: "([^"]+)", help: ("(?:[^"\\]|\\.)*"), .*variableLabels: \{(.*)\}\}$`)
 
-// ownMetrics returns the metrics whose names begin with risknet_.
-func ownMetrics(t *testing.T) (list []metric) {
+// risknetMetrics returns the metrics whose names begin with risknet_.
+func risknetMetrics(t *testing.T) (list []metric) {
 	t.Helper()
-	all := make(chan *prometheus.Desc)
-	go func() { new(Node).newMetrics().registry.Describe(all); close(all) }()
-	for d := range all {
-		parts := description.FindStringSubmatch(d.String())
+	descs := make(chan *prometheus.Desc)
+	go func() { new(Node).newMetrics().registry.Describe(descs); close(descs) }()
+	for d := range descs {
+		parts := descPattern.FindStringSubmatch(d.String())
 		if parts == nil {
 			t.Fatalf("%s has an unknown form", d)
 		}
@@ -90,7 +90,7 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 		text := strings.NewReplacer("{{ $labels.instance }}", "NODE", "{{ $labels.field }}", "FIELD", "{{ $value | humanize1024 }}B", "…").Replace(a.Annotations.Summary + " " + a.Annotations.Description)
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", a.Alert, a.Labels.Severity, strings.TrimSpace(text), a.For)
 	}
-	metrics := ownMetrics(t)
+	metrics := risknetMetrics(t)
 	page.WriteString("\n## All metrics\n\n| name | type | labels | meaning |\n|---|---|---|---|\n")
 	for _, m := range metrics {
 		labels := ""
@@ -108,10 +108,10 @@ func TestOperationsGuideUsesExistingMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	metrics := ownMetrics(t)
+	metrics := risknetMetrics(t)
 	for _, name := range regexp.MustCompile(`risknet_[a-z_]+`).FindAllString(string(guide), -1) {
 		if !slices.ContainsFunc(metrics, func(m metric) bool { return m.name == name }) {
-			t.Errorf("operations.md has the metric %s, which no node has", name)
+			t.Errorf("operations.md refers to the unknown metric %s", name)
 		}
 	}
 }
@@ -136,11 +136,11 @@ func TestEachKindOfAlarmHasAnAlert(t *testing.T) {
 	slices.Sort(alerts)
 	slices.Sort(kinds)
 	if !slices.Equal(alerts, kinds) {
-		t.Errorf("the alerts are for\n%q, want\n%q", alerts, kinds)
+		t.Errorf("got alerts for\n%q, want\n%q", alerts, kinds)
 	}
 }
 
-// Each alert has a link to the instructions for the person who gets it.
+// Each alert must link to instructions for the operator.
 func TestEachAlertLinksToAnExistingHeading(t *testing.T) {
 	for _, a := range readAlerts(t) {
 		page, anchor, _ := strings.Cut(a.Annotations.Runbook, "#")
@@ -155,7 +155,7 @@ func TestEachAlertLinksToAnExistingHeading(t *testing.T) {
 			found = found || isHeading && strings.HasPrefix(line, "#") && strings.NewReplacer(" ", "-", "'", "").Replace(strings.ToLower(strings.TrimSpace(name))) == anchor
 		}
 		if !found {
-			t.Errorf("%s links to %s, which is no heading", a.Alert, a.Annotations.Runbook)
+			t.Errorf("%s links to %s, which is not a heading", a.Alert, a.Annotations.Runbook)
 		}
 		if a.Annotations.Summary == "" || a.Labels.Severity == "" {
 			t.Errorf("%s has no summary or no severity", a.Alert)

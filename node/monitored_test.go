@@ -15,14 +15,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ledgers makes an audit read the ledgers of a crowd's nodes.
-type ledgers struct {
+// crowdNetwork lets an auditor read the ledgers of a simulated network; see node.Crowd.
+type crowdNetwork struct {
 	audit.Network
 	t       *testing.T
 	address string
 }
 
-func (l ledgers) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
+func (l crowdNetwork) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
 	text, err := ledger.VerifierKey(key.Name(), n.LogKey.Bytes[:])
 	if err != nil {
 		l.t.Fatal(err)
@@ -34,9 +34,9 @@ func (l ledgers) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
 	return log
 }
 
-// The leader gives a command a time that is ten minutes too early. In a large network, only few nodes sign a
-// checkpoint. The signatures must still prove that the time is wrong, even if the auditor reads the ledger from this
-// leader.
+// The leader backdates a command by ten minutes. In a large network, only a few nodes cosign each
+// ledger checkpoint. Their signatures must still prove the backdating, even if the auditor reads
+// the ledger from the dishonest leader.
 func TestBackdatedStampIsProvenInALargeNetwork(t *testing.T) {
 	t.Parallel()
 	crowd := node.NewCrowd(t, 300, 5)
@@ -44,7 +44,7 @@ func TestBackdatedStampIsProvenInALargeNetwork(t *testing.T) {
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
-	nodes := ledgers{audit.Network{TLS: server.Client().Transport.(*http.Transport).TLSClientConfig}, t, strings.TrimPrefix(server.URL, "https://")}
+	nodes := crowdNetwork{audit.Network{TLS: server.Client().Transport.(*http.Transport).TLSClientConfig}, t, strings.TrimPrefix(server.URL, "https://")}
 	leader := crowd.Members[0]
 	monitors := map[string]*audit.Monitor{}
 	for _, member := range []*node.Member{leader, crowd.Members[200]} {
@@ -58,15 +58,15 @@ func TestBackdatedStampIsProvenInALargeNetwork(t *testing.T) {
 	}
 	pollMonitors := func() map[string][]audit.Alarm {
 		crowd.Round(time.Second)
-		all := map[string][]audit.Alarm{}
+		alarmsByNode := map[string][]audit.Alarm{}
 		for name, m := range monitors {
 			alarms, err := m.Poll(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			all[name] = alarms
+			alarmsByNode[name] = alarms
 		}
-		return all
+		return alarmsByNode
 	}
 	for name, alarms := range pollMonitors() {
 		if len(alarms) > 0 {

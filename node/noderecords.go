@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nodeRecords finds the records of nodes by the identities in their certificates.
+// nodeRecords indexes the network's membership records by certificate identity.
 type nodeRecords struct {
-	nodes map[Identity][]risk.ID // by the identity in a node's certificate
-	self  *risk.PutNode          // this node's own record; nil if there is none
+	nodes map[Identity][]risk.ID
+	self  *risk.PutNode // this node's record, or nil
 }
 
-// loadRecords reads the node records from the store. It is called after each change of a record.
+// loadRecords reloads the node records from the store. It is called whenever a record changes.
 func (a *access) loadRecords() error {
 	records, err := a.store.Nodes()
 	if err != nil {
@@ -44,9 +44,9 @@ func (a *access) ownRecord() *risk.PutNode {
 	return nil
 }
 
-// idsOf returns the ids of the nodes that have this identity in their record. known is false while this node has
-// no records at all.
-func (a *access) idsOf(nodeIdentity Identity) (ids []risk.ID, known bool) {
+// lookupNodeIDs returns the ids of the nodes with the given identity. known is false if no records
+// are loaded yet.
+func (a *access) lookupNodeIDs(nodeIdentity Identity) (ids []risk.ID, known bool) {
 	r := a.records.Load()
 	if r == nil || len(r.nodes) == 0 {
 		return nil, false
@@ -54,20 +54,20 @@ func (a *access) idsOf(nodeIdentity Identity) (ids []risk.ID, known bool) {
 	return r.nodes[nodeIdentity], true
 }
 
-// requireRecord returns an error if another node has no record, because it has left the network or never joined it.
-// While this node has no records at all, it accepts all nodes, because it has no data to protect.
+// requireRecord returns an error if the calling node is not a member of the network. A node that
+// has no records yet accepts all callers, because it has no data to protect.
 func (a *access) requireRecord(caller Identity) error {
-	if ids, isKnown := a.idsOf(caller); isKnown && len(ids) == 0 {
+	if ids, isKnown := a.lookupNodeIDs(caller); isKnown && len(ids) == 0 {
 		return fmt.Errorf("there is no node record of %s of %s", caller.Name, caller.Institution)
 	}
 	return nil
 }
 
-// requireOwnID returns an error if a node sends a request about another node. node is the id in the request.
-func (a *access) requireOwnID(caller Identity, node string) error {
-	ids, known := a.idsOf(caller)
-	if known && !slices.ContainsFunc(ids, func(id risk.ID) bool { return id.String() == node }) {
-		return status.Errorf(codes.PermissionDenied, "node: %s is not the id of %s of %s; a node may ask only about itself", node, caller.Name, caller.Institution)
+// requireOwnID returns an error unless nodeID, taken from a request, is the caller's own id.
+func (a *access) requireOwnID(caller Identity, nodeID string) error {
+	ids, known := a.lookupNodeIDs(caller)
+	if known && !slices.ContainsFunc(ids, func(id risk.ID) bool { return id.String() == nodeID }) {
+		return status.Errorf(codes.PermissionDenied, "node: %s is not the id of %s of %s; a node may ask only about itself", nodeID, caller.Name, caller.Institution)
 	}
 	return nil
 }

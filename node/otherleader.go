@@ -14,22 +14,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// After a network was recovered, nodes that were down can start again with their old data. If they are a majority of
-// the old voters, they elect a second leader, and two networks run under the same name. To notice this, each node
-// regularly asks the voters which leader they follow. If a node has no leader, it also finds out the reason in this
-// way.
+// After a network is recovered, nodes that were down may restart with their old data. If they form
+// a majority of the old voters, they elect a second leader, and two networks run under the same
+// name. To detect this, each node periodically asks the voters which leader they follow. The same
+// query explains why a node has no leader.
 
 var (
 	errTwoNetworks = errors.New("two networks run under one name")
-	errUnconfirmed = errors.New("too few of the voters that this node knows confirm it") // it is the leader
+	errUnconfirmed = errors.New("too few of the voters that this node knows confirm it") // "it" is the other leader
 )
 
 const (
 	leaderInterval      = 3 * time.Second
-	leaderConfirmations = 4 // comparisons in a row with the same result
+	leaderConfirmations = 4 // consecutive equal results before an alarm
 )
 
-// followedLeader has the leader that this node follows, and the term (number of the election) of this leader.
+// followedLeader is the leader that this node follows, and its raft term.
 type followedLeader struct {
 	leader string // empty if there is none
 	term   uint64
@@ -43,21 +43,21 @@ func (r *replication) confirmedLeader(ctx context.Context) (followedLeader, bool
 	return followedLeader{stats.LeaderID, stats.Term}, err == nil && stats.LeaderID != ""
 }
 
-// watchLeaders regularly compares this node's leader with the leader of the other nodes. If they differ, it raises an
-// alarm until they are the same again.
+// watchLeaders periodically compares this node's leader with the voters' leader. It raises an alarm
+// for as long as they differ.
 func (r *replication) watchLeaders(ctx context.Context) error {
 	alarm := &r.recovery.otherLeader
-	lastText, results := "", 0
+	lastText, sameResults := "", 0
 	for env.Pause(ctx, leaderInterval) {
 		conflict, text := r.compareLeaders(ctx), ""
 		if conflict != nil {
 			text = conflict.Error()
 		}
-		if results++; text != lastText {
-			lastText, results = text, 1
+		if sameResults++; text != lastText {
+			lastText, sameResults = text, 1
 		}
 		lastAlarm := loadError(alarm)
-		if results >= leaderConfirmations || conflict == nil && !errors.Is(lastAlarm, errTwoNetworks) {
+		if sameResults >= leaderConfirmations || conflict == nil && !errors.Is(lastAlarm, errTwoNetworks) {
 			if conflict != nil && (lastAlarm == nil || lastAlarm.Error() != text) {
 				r.log.Error("alarm", "error", conflict)
 			}
@@ -70,13 +70,13 @@ func (r *replication) watchLeaders(ctx context.Context) error {
 	return nil
 }
 
-// compareLeaders returns an error if voters follow another leader than this node. A new election in the same network
-// is no error. So compareLeaders verifies before and after the comparison that a majority confirms this node's leader.
-// In a single network, two leaders cannot both have a majority at the same time.
+// compareLeaders returns an error if some voter follows a different leader than this node. To rule
+// out an ordinary election, it confirms this node's leader with a majority both before and after
+// asking. Within one network, two leaders cannot have a majority at the same time.
 func (r *replication) compareLeaders(ctx context.Context) error {
 	before, isConfirmed := r.confirmedLeader(ctx)
-	other := r.leaderOfOthers(ctx, before.leader)
-	if other == "" {
+	otherLeader := r.findOtherLeader(ctx, before.leader)
+	if otherLeader == "" {
 		return nil
 	}
 	after, isStillConfirmed := r.confirmedLeader(ctx)
@@ -84,22 +84,22 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 	case after != before:
 		return nil
 	case isConfirmed && isStillConfirmed:
-		names := []string{r.nameOf(before.leader), r.nameOf(other)}
+		names := []string{r.nodeName(before.leader), r.nodeName(otherLeader)}
 		slices.Sort(names)
 		return fmt.Errorf("%w: %s lead at the same time, each with a majority. Each network lacks the commands of the other, so checks carry the stale advice. Choose the network that continues. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each of them, and start them",
 			errTwoNetworks, strings.Join(names, " and "))
-	case before.leader == "" && r.isLeftOut(other):
+	case before.leader == "" && r.isLeftOut(otherLeader):
 		return fmt.Errorf("this node is not part of the network now: %s leads, and %w; %s",
-			r.nameOf(other), errUnconfirmed, adviceForTooFewVoters(true))
+			r.nodeName(otherLeader), errUnconfirmed, adviceForTooFewVoters(true))
 	}
 	return nil
 }
 
-// leaderOfOthers returns a leader other than ownLeader that any voter follows, if a majority has just confirmed this
-// leader. It returns an empty string if there is none.
-func (r *replication) leaderOfOthers(ctx context.Context, ownLeader string) (leader string) {
+// findOtherLeader returns a leader other than ownLeader that some voter follows and that a majority
+// has just confirmed. It returns "" if there is none.
+func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (leader string) {
 	voters := slices.DeleteFunc(slices.Clone(r.recovery.known.newest()), func(p knownPeer) bool { return !p.Voter })
-	evidence, _ := gatherEvidence(ctx, r.peers, r.id, addressesOf(voters))
+	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(voters))
 	for _, answer := range evidence {
 		if answer.Ready && answer.Leader != "" && answer.Leader != ownLeader && (leader == "" || cmp.Less(answer.Leader, leader)) {
 			leader = answer.Leader
@@ -108,8 +108,9 @@ func (r *replication) leaderOfOthers(ctx context.Context, ownLeader string) (lea
 	return leader
 }
 
-// isLeftOut reports whether the network was recovered without this node. If so, the leader is a server that this node
-// does not know. It returns false if this node is ahead (see ahead.go), because there is another alarm for that.
+// isLeftOut reports whether the network was recovered without this node, judging by a leader that
+// is not in this node's raft configuration. It returns false if the alarm of ahead.go already
+// covers the situation.
 func (r *replication) isLeftOut(leader string) bool {
 	servers := r.raft.Servers()
 	isServer := func(id string) bool {
@@ -118,13 +119,13 @@ func (r *replication) isLeftOut(leader string) bool {
 	return isServer(r.recovery.self.server()) && !isServer(leader) && loadError(&r.recovery.ahead) == nil
 }
 
-// nameOf returns the name of the node that uses a server id.
-func (r *replication) nameOf(server string) string {
+// nodeName returns the node name for a raft server id, or the id itself if the node is unknown.
+func (r *replication) nodeName(server string) string {
 	id, _, err := splitServer(server)
 	if err == nil && id == r.id {
 		return r.cfg.Name
 	}
-	if record := r.recordOf(func(n *risk.PutNode) bool { return n.Node == id }); err == nil && record != nil {
+	if record := r.findPeerRecord(func(n *risk.PutNode) bool { return n.Node == id }); err == nil && record != nil {
 		return record.Name
 	}
 	return server

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Clients have a table with the methods that they can call at nodes of other institutions. It must match the
-// permissions in the nodes.
+// Clients keep a table of the methods that they may call on other institutions' nodes. The table
+// must match the permissions that nodes enforce.
 func TestClientsKnowTheCallsOfOtherInstitutions(t *testing.T) {
 	for _, row := range permissions {
 		if row.listener() != atAPI || !strings.HasPrefix(row.Door, "/") {
@@ -16,7 +16,7 @@ func TestClientsKnowTheCallsOfOtherInstitutions(t *testing.T) {
 		}
 		for _, role := range Roles {
 			if isOpen := row.Extent(role) == all; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
-				t.Errorf("%s for role %s: nodes of other institutions answer: %v; correct internal/identity/openmethods.go", row.Door, role, isOpen)
+				t.Errorf("%s for role %s: the client's table should say %v; update internal/identity/openmethods.go", row.Door, role, isOpen)
 			}
 		}
 	}

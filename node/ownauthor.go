@@ -14,16 +14,16 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// An institution reports under a pseudonym, its reporter id. No record says which reporter id belongs to
-// which institution. The node needs the reporter id of its own institution, for example to notice that the
-// institution has left. If the id is missing in the configuration (setting reporter), the node reads it from
-// the commands that its institution submits.
+// An institution submits commands under a pseudonym, its reporter id. The shared state does not
+// link reporter ids to institutions. A node still needs its own institution's id, for example to
+// notice that the institution has left the network. If the "reporter" setting is missing, the node
+// learns the id from the commands that its institution submits.
 
-// learnedReporter has the reporter id that this node has read from a command.
+// learnedReporter holds the reporter id learned from a command.
 type learnedReporter struct {
 	mu     sync.Mutex
 	id     risk.ID
-	readAt time.Time // time when a command was last read for this
+	readAt time.Time // when a command was last inspected
 }
 
 const (
@@ -34,13 +34,14 @@ const (
 func (o *ownInstitution) loadReporter() {
 	text, err := os.ReadFile(filepath.Join(o.cfg.Data, reporterFile))
 	if err != nil {
-		return // learnReporter reads the id from the next command
+		return // learnReporter will find the id in the next command
 	}
 	o.learned.id, _ = risk.ParseID(strings.TrimSpace(string(text)))
 }
 
-// learnReporter saves the author of an accepted command as the institution's reporter id, if a program of this
-// institution has submitted the command. It does this at most once in learnReporterInterval.
+// learnReporter saves the author of an accepted command as the reporter id, provided that the
+// caller belongs to this node's institution. It inspects at most one command per
+// learnReporterInterval.
 func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitRequest, receipt *apiv1.Receipt) {
 	caller, learned := callerOf(ctx), &o.learned
 	if !o.reporter.IsZero() || receipt.Result != risk.Accepted.String() || caller.Role != RoleMember || caller.Institution != o.creds.Identity.Institution {
@@ -66,7 +67,7 @@ func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitReq
 	}
 }
 
-// reportingID returns the institution's reporter id. It is zero if the node does not know it yet.
+// reportingID returns the institution's reporter id, or zero if it is not known yet.
 func (o *ownInstitution) reportingID() risk.ID {
 	if !o.reporter.IsZero() {
 		return o.reporter

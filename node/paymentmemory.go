@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// growInterval is the time between two calls of GrowHabits, which enlarges the memory for habits (usual amounts).
+	// growInterval is how often the table of subjects' usual amounts ("habits") is allowed to grow.
 	growInterval = time.Second
-	// compareInterval is the time between two comparisons with the active rules.
+	// compareInterval is how often the memory is compared with the needs of the active rules.
 	compareInterval = time.Minute
 )
 
-// paymentMemory watches the memory in which the node counts recent payments of each subject. The memory grows with the
-// number of subjects. If it is full, the node forgets old payments. paymentMemory raises an alarm if an active rule
-// still needs the payments that are forgotten.
+// paymentMemory monitors the in-memory counters of each subject's recent payments. The counters
+// grow with the number of subjects, and old payments are evicted when they are full. paymentMemory
+// raises an alarm if an active rule needs the evicted payments.
 type paymentMemory struct {
 	*base
 	checker  *check.Checker

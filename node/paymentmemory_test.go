@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// The rule set industry.Source needs a payer's payments of the last 30 days. This node has memory for only a few
-// minutes. So it must raise an alarm once, and its answers must say that a rule counts too few payments.
+// The rules in industry.Source look back 30 days, but this node has memory for only a few minutes
+// of payments. It must raise the alarm once, and its answers must warn that a rule saw too few
+// payments.
 func TestNodeThatForgetsPaymentsTooEarlyRaisesAnAlarm(t *testing.T) {
 	node, now := newTestNode(t), time.UnixMilli(1_767_225_600_000)
 	checker, err := check.New(check.Config{Dynamics: check.NewDynamics(4), MaxAge: time.Hour, Now: func() time.Time { return now }})
@@ -50,9 +51,9 @@ func TestNodeThatForgetsPaymentsTooEarlyRaisesAnAlarm(t *testing.T) {
 		m.compare()
 	}
 	if text := out.String(); strings.Count(text, "the memory for payments is full") != 1 || !strings.Contains(text, "instead of 30d") || !strings.Contains(text, "dynamics.habits") {
-		t.Errorf("the log says %s", text)
+		t.Errorf("got log %s, want exactly one alarm about full memory", text)
 	}
 	if v := pay(9); len(v.Reasons) == 0 || !strings.Contains(v.Reasons[0].Text, "a rule looks back 30d") {
-		t.Errorf("the answer has the reasons %+v", v.Reasons)
+		t.Errorf("got reasons %+v, want a warning about the 30d window", v.Reasons)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// crowdLedger answers HTTP requests as one node of a crowd does.
+// crowdLedger is an HTTP transport that serves the ledger of one node of a Crowd.
 type crowdLedger struct {
 	crowd *Crowd
 	name  string
@@ -34,7 +34,7 @@ func (c *Crowd) records() (all []*risk.PutNode) {
 	return all
 }
 
-// headAt returns the size and the root hash that the crowd's ledger had when it had this size.
+// headAt returns the ledger's size and root hash as of the given size.
 func (c *Crowd) headAt(size uint64) risk.Head {
 	c.t.Helper()
 	root, err := ledger.RootAt(size, c.store.Hashes)
@@ -47,7 +47,7 @@ func (c *Crowd) headAt(size uint64) risk.Head {
 func TestCompareReturnsTheRelationOfTwoLedgers(t *testing.T) {
 	crowd := NewCrowd(t, 4, 3)
 	movedNode := *crowd.Members[3].Record
-	for i := range 300 { // the ledger is sent in parts (tiles) of 256 leaves
+	for i := range 300 { // more than one tile of 256 leaves
 		movedNode.API = fmt.Sprintf("192.0.2.1:%d", 8000+i)
 		crowd.command(crowd.hub, &movedNode, nil, nil)
 	}
@@ -63,9 +63,9 @@ func TestCompareReturnsTheRelationOfTwoLedgers(t *testing.T) {
 	forged := crowd.headAt(peerLedger.Size - 20)
 	forged.Root[0]++
 	for _, test := range []struct {
-		name    string
-		ownHead risk.Head
-		want    peerledger.Relation
+		name      string
+		localHead risk.Head
+		want      peerledger.Relation
 	}{
 		{"a backup of a week ago", crowd.headAt(peerLedger.Size - 290), peerledger.Longer},
 		{"one leaf less", crowd.headAt(peerLedger.Size - 1), peerledger.Longer},
@@ -74,8 +74,8 @@ func TestCompareReturnsTheRelationOfTwoLedgers(t *testing.T) {
 		{"three leaves more", crowd.store.Head(), peerledger.Shorter},
 		{"another history", forged, peerledger.Forked},
 	} {
-		if got, err := peerLedger.Compare(t.Context(), test.ownHead, crowd.store.Hashes); err != nil || got != test.want {
-			t.Errorf("%s: the relation is %d, %v; want %d", test.name, got, err, test.want)
+		if got, err := peerLedger.Compare(t.Context(), test.localHead, crowd.store.Hashes); err != nil || got != test.want {
+			t.Errorf("%s: got relation %d, %v; want %d", test.name, got, err, test.want)
 		}
 	}
 	for _, index := range []uint64{0, 255, 256, peerLedger.Size - 1} {
@@ -89,8 +89,8 @@ func TestCompareReturnsTheRelationOfTwoLedgers(t *testing.T) {
 	}
 }
 
-// A node could invent a ledger, and other nodes of its institution could sign the checkpoint. So only a cosignature of
-// another institution counts as a proof.
+// A node could forge a ledger and have its own institution's nodes cosign it. So only a cosignature
+// from another institution counts as proof.
 func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
 	c := NewCrowd(t, 4, 3)
 	c.Members[2].Record.Institution = c.Members[3].Record.Institution
@@ -113,9 +113,9 @@ func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
 		return []byte(selected)
 	}
 	for _, test := range []struct {
-		name     string
-		note     []byte
-		isProven bool
+		name       string
+		note       []byte
+		wantProven bool
 	}{
 		{"signed only by the node itself", keepCosignatures(), false},
 		{"cosigned only by the node itself", keepCosignatures(record.Node), false},
@@ -123,7 +123,7 @@ func TestLedgerIsProvenOnlyByAnotherInstitution(t *testing.T) {
 		{"cosigned by a node of another institution", keepCosignatures(c.Members[0].Record.Node), true},
 	} {
 		l, err := peerledger.Open(test.note, crowdOrigin, c.records(), record)
-		if err != nil || l.IsCosigned() != test.isProven {
+		if err != nil || l.IsCosigned() != test.wantProven {
 			t.Errorf("%s: proven %v, %v", test.name, l != nil && l.IsCosigned(), err)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AddPracticePayments adds invented numbers of past payments to the data of a node in a test network, so that the node
-// knows how many payments are usual. The node must not run.
+// AddPracticePayments seeds a stopped test node with synthetic hourly payment counts, so that the
+// node has a baseline of normal traffic.
 func AddPracticePayments(cfg Config, institution string, past []*apiv1.PaymentHour) error {
 	id, err := risk.ParseID(cfg.ID)
 	if err != nil {

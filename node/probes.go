@@ -10,28 +10,29 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// probes is a server for programs on this machine that ask whether the node is alive and whether it is ready. They need
-// no certificate, so the answers do not say why a node is not ready. The server also runs before the node is open and
-// while the node starts again. Otherwise, a service manager would kill a process that still loads its data.
+// probes serves liveness and readiness probes for programs on this machine. The probes require no
+// certificate, so the responses do not reveal why a node is not ready. The server also runs while
+// the node is opening or reopening. Otherwise a service manager would kill a process that is still
+// loading its data.
 type probes struct {
 	server http.Server
 	ready  atomic.Pointer[func() error]
-	ended  chan struct{} // closed when the server has ended
+	done   chan struct{} // closed when the server has stopped
 }
 
-// maxProbes is the maximum number of open connections. If there are more, the oldest connection is closed.
+// maxProbes is the maximum number of open connections. Beyond it, the oldest connection is closed.
 const maxProbes = 64
 
 var errNotOpen = errors.New("not ready: the node is not open")
 
 func notOpen() error { return errNotOpen }
 
-// openProbes starts the server. If the address is empty, it starts no server.
+// openProbes starts the server, unless address is empty.
 func openProbes(address string, env Environment, log *slog.Logger) (*probes, error) {
-	p := &probes{ended: make(chan struct{})}
+	p := &probes{done: make(chan struct{})}
 	p.setReady(notOpen)
 	if address == "" {
-		close(p.ended)
+		close(p.done)
 		return p, nil
 	}
 	listener, err := env.Listen(address)
@@ -47,7 +48,7 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	p.server.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	p.server.SetKeepAlivesEnabled(false)
 	go func() {
-		defer close(p.ended)
+		defer close(p.done)
 		if err := p.server.Serve(new(identity.Credentials).Listen(listener, maxProbes)); !errors.Is(err, http.ErrServerClosed) {
 			log.Error("probes are no longer answered", "error", err)
 		}
@@ -68,5 +69,5 @@ func (p *probes) readyz(w http.ResponseWriter, _ *http.Request) {
 
 func (p *probes) close() {
 	_ = p.server.Close()
-	<-p.ended
+	<-p.done
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// openTestProbes starts probes on a free port, and returns their address.
+// openTestProbes starts a probe server on a free port, and returns the server and its address.
 func openTestProbes(t *testing.T) (*probes, string) {
 	t.Helper()
 	var address string
@@ -28,28 +28,28 @@ func openTestProbes(t *testing.T) (*probes, string) {
 	return p, address
 }
 
-// probe sends a request, and returns the status and the text of the answer.
+// probe sends a request and returns the status code and body.
 func probe(t *testing.T, method, url string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.StatusCode, string(text)
+	return resp.StatusCode, string(text)
 }
 
 func TestProbesReturnOnlyTheState(t *testing.T) {
 	p, address := openTestProbes(t)
-	for _, c := range []struct {
+	for _, tc := range []struct {
 		name       string
 		ready      func() error
 		wantStatus int
@@ -59,32 +59,31 @@ func TestProbesReturnOnlyTheState(t *testing.T) {
 		{"the node is ready", func() error { return nil }, 200, "ok\n"},
 		{"the node has no contact with the network", func() error { return errors.New("not ready: n2 at 10.0.0.2 is the only one that answers") }, 503, "not ready\n"},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			p.setReady(c.ready)
-			if status, text := probe(t, "GET", "http://"+address+"/readyz"); status != c.wantStatus || text != c.wantText {
-				t.Errorf("/readyz: %d %q", status, text)
+		t.Run(tc.name, func(t *testing.T) {
+			p.setReady(tc.ready)
+			if status, text := probe(t, "GET", "http://"+address+"/readyz"); status != tc.wantStatus || text != tc.wantText {
+				t.Errorf("/readyz: got %d %q", status, text)
 			}
 			if status, text := probe(t, "GET", "http://"+address+"/livez"); status != 200 || text != "ok\n" {
-				t.Errorf("/livez: %d %q", status, text)
+				t.Errorf("/livez: got %d %q, want 200 ok", status, text)
 			}
 		})
 	}
 	for _, path := range []string{"/", "/metrics", "/checkpoint", "/readyz/", "/openapi.json"} {
 		if status, _ := probe(t, "GET", "http://"+address+path); status != 404 {
-			t.Errorf("%s: %d", path, status)
+			t.Errorf("%s: got %d, want 404", path, status)
 		}
 	}
 	if status, _ := probe(t, "POST", "http://"+address+"/livez"); status != 405 {
-		t.Errorf("POST: %d", status)
+		t.Errorf("POST: got %d, want 405", status)
 	}
 }
 
-// A program that opens many connections and sends nothing must not block the probes. Otherwise, a service manager
-// would kill the node.
+// Idle connections must not block the probes, or a service manager would kill the node.
 func TestProbeIsAnsweredDespiteIdleConnections(t *testing.T) {
 	_, address := openTestProbes(t)
 	openIdleConnections(t, address, 2*maxProbes)
 	if status, _ := probe(t, "GET", "http://"+address+"/livez"); status != 200 {
-		t.Errorf("/livez: %d", status)
+		t.Errorf("/livez: got %d, want 200", status)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// process identifies one run of a node's program. If a machine is copied, the copy has the same node id, keys and
-// data, but it runs another process.
+// process identifies one run of a node. A cloned machine has the same node id, keys and data as the
+// original, but a different process.
 type process struct {
 	started int64  // Unix milliseconds
 	number  uint64 // random
@@ -18,14 +18,14 @@ type process struct {
 
 func newProcess(now time.Time) process { return process{now.UnixMilli(), rand.Uint64()} }
 
-// String returns the text that nodes send to each other: the milliseconds, a hyphen and the number in hexadecimal.
+// String returns the wire format: the start time, a hyphen, and the number in hexadecimal.
 func (p process) String() string { return fmt.Sprintf("%d-%016x", p.started, p.number) }
 
-// readProcess parses the text that String returns. It returns zero for any other text, such as the empty text of older
-// programs.
-func readProcess(text string) process {
+// parseProcess parses the output of String. It returns zero for any other input, including the
+// empty string that older releases send.
+func parseProcess(text string) process {
 	started, number, _ := strings.Cut(text, "-")
-	at, err := strconv.ParseInt(started, 10, 64)
+	millis, err := strconv.ParseInt(started, 10, 64)
 	if err != nil {
 		return process{}
 	}
@@ -33,19 +33,19 @@ func readProcess(text string) process {
 	if err != nil {
 		return process{}
 	}
-	return process{at, random}
+	return process{millis, random}
 }
 
-// startTime returns the start time in a form that people can read.
+// startTime returns the start time in human-readable form.
 func (p process) startTime() string {
 	if p == (process{}) {
-		return "an unknown time" // an older program does not send it
+		return "an unknown time" // older releases do not send it
 	}
 	return time.UnixMilli(p.started).UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-// When a node opens a raft connection, it sends its process as the name of a protocol in the TLS handshake (ALPN).
-// processProtocol is the beginning of this name. Older programs ignore the name.
+// A node that opens a raft connection sends its process as an ALPN protocol name in the TLS
+// handshake. processProtocol is the prefix of that name. Older releases ignore the name.
 const processProtocol = "risknet-process/"
 
 func (p process) protocol() string { return processProtocol + p.String() }
@@ -72,8 +72,8 @@ func acceptedProtocols(protocols []string) []string {
 	return nil
 }
 
-// processOf returns the process that has opened a connection, or zero if it is unknown.
-func processOf(state tls.ConnectionState) process {
+// peerProcess returns the process that opened a connection, or zero if it is unknown.
+func peerProcess(state tls.ConnectionState) process {
 	text, _ := strings.CutPrefix(state.NegotiatedProtocol, processProtocol)
-	return readProcess(text)
+	return parseProcess(text)
 }

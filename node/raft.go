@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// startRaft starts raft. Nodes connect over mutual TLS, with certificates of the role node.
+// startRaft starts the raft replica. Peers connect over mutual TLS and must present a node
+// certificate.
 func (r *replication) startRaft(listener net.Listener) error {
 	cfg := consensus.Config{
 		ID:                r.recovery.self.server(),
@@ -60,15 +61,15 @@ func (r *replication) startRaft(listener net.Listener) error {
 	return nil
 }
 
-// readOnlyReason returns the reason why this node accepts no new commands, or nil.
+// readOnlyReason returns the reason why this node rejects new commands, or nil.
 func (r *replication) readOnlyReason() error {
 	if loadError(&r.recovery.ahead) != nil {
-		return errAhead // this text is shorter than the alarm
+		return errAhead // shorter than the alarm's text
 	}
 	return r.disk.readOnlyReason()
 }
 
-// isEmpty reports whether this node has no data, because it has never been in a network since it began without data.
+// isEmpty reports whether this node has neither data nor a raft configuration.
 func (r *replication) isEmpty() bool { return r.head().Size == 0 && len(r.raft.Servers()) == 0 }
 
 func (r *replication) bootstrap() error { return r.raft.Bootstrap() }
@@ -79,8 +80,8 @@ func (r *replication) othersLead() bool {
 	return leader != "" && leader != r.recovery.self.server()
 }
 
-// dialRaft connects to another node's raft listener. It verifies that the certificate contains the host. Package
-// consensus then calls peerOf to verify that this is the right server.
+// dialRaft connects to another node's raft listener, and verifies that the certificate matches the
+// host. Package consensus then calls peerOf to verify the server's identity.
 func (r *replication) dialRaft(ctx context.Context, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -100,14 +101,17 @@ func (r *replication) dialRaft(ctx context.Context, address string) (net.Conn, e
 	return tlsConn, nil
 }
 
-// A leader gives each entry a stamp, which consists of the time and its own id. maxStampAhead is the maximum time by
-// which a stamp can be ahead of this node's clock.
+// The leader stamps each entry with the current time and its own id. maxStampAhead is how far that
+// time may be ahead of the local clock.
 const maxStampAhead = 30 * time.Second
 
-// admitEntry returns an error if an entry cannot be decoded, if its stamp does not have the leader's id, or if its time
-// is too far ahead. The stamp must have the right id, because an auditor can prove later which leader has given an
-// entry a wrong time. If only the time is too far ahead, the entry is accepted when this node's clock has come closer
-// to it. Package risk verifies the signatures later, with the same result on every node.
+// admitEntry validates an entry before it is appended to the log. It rejects an entry that cannot
+// be decoded, is not stamped with the leader's id, or has a time too far in the future. The id lets
+// an auditor prove which leader issued a false timestamp. An entry from the future is accepted on a
+// retry, once the local clock is close enough.
+//
+// Signatures are not verified here. Package risk verifies them later, with the same result on every
+// node.
 func (r *replication) admitEntry(proposer string, payload []byte) error {
 	entry, err := risk.DecodeEntry(payload)
 	if err != nil {
@@ -124,8 +128,8 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 	return nil
 }
 
-// syncMembers makes the servers of raft match the node records in the ledger. It does this while this node is the
-// leader.
+// syncMembers keeps the raft configuration in line with the node records in the ledger, whenever
+// this node is the leader.
 func (r *replication) syncMembers(ctx context.Context) error {
 	lastError := ""
 	for {

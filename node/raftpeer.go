@@ -39,7 +39,7 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 			if err != nil {
 				return nil, err
 			}
-			callerProcess := processOf(state)
+			callerProcess := peerProcess(state)
 			if callerProcess == (process{}) || callerProcess == r.process { // an older program, or we have opened the connection
 				return raftPeer{replication: r, identity: nodeIdentity}, nil
 			}

@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	// recordInterval is the time between two comparisons of a node with its record.
+	// recordInterval is how often a node compares itself with its membership record.
 	recordInterval = 3 * time.Second
-	// alarmInterval is the time after which an alarm is repeated, if nobody has solved the problem.
+	// alarmInterval is how often an unresolved alarm is repeated.
 	alarmInterval = 24 * time.Hour
-	// If the record of a node has another host than its configuration, address translation can forward connections from
-	// this host to the node. The node assumes this for maxTranslationWait after its start. If it is not ready by then,
-	// the recorded address is probably wrong.
+	// A node's record may contain a different host than its configuration, for example behind NAT.
+	// The node tolerates this for maxTranslationWait after startup. If it is still not ready by
+	// then, the recorded address is probably wrong.
 	maxTranslationWait = 20 * time.Second
 )
 
-// watchRecord regularly verifies that this node can be reached at the addresses in its record, and that its certificate
-// contains the recorded hosts. If not, it raises an alarm, because the other nodes cannot connect. While this node is
-// not ready, it also asks the other nodes whether this node runs twice.
+// watchRecord periodically verifies that this node is reachable at its recorded addresses, and that
+// its certificate covers the recorded hosts. If not, peers cannot connect, so it raises an alarm.
+// While the node is not ready, watchRecord also asks the peers whether the node is running twice.
 func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNode, ready func() error) error {
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)
@@ -36,7 +36,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 	moments := map[nodeAddress]uint64{}
 	for env.Pause(ctx, recordInterval) {
 		if ready() != nil {
-			r.askWhetherTwice(ctx, moments)
+			r.sendDuplicateQuery(ctx, moments)
 		} else {
 			r.runsTwice.Store(nil)
 		}
@@ -58,10 +58,9 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 
 var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node does not know whether its institution is live, and its answers can be enforced in every stage; write the institution's reporting id there (risknet institution list) and restart the node")
 
-// compareAddresses returns an error if this node cannot be reached at an address in its record. uptime is the time
-// since the start of the node.
+// compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
 func (r *recovery) compareAddresses(ctx context.Context, record *risk.PutNode, uptime time.Duration, ready func() error) error {
-	var wrong []string
+	var mismatches []string
 	moveCommand := "risknet node move --node " + record.Name
 	for _, port := range []struct{ key, listen, recorded string }{
 		{"raft", r.cfg.Listen.Raft, record.Raft}, {"api", r.cfg.Listen.API, record.API}, {"http", r.cfg.Listen.HTTP, record.HTTP},
@@ -69,18 +68,18 @@ func (r *recovery) compareAddresses(ctx context.Context, record *risk.PutNode, u
 		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (uptime < maxTranslationWait || ready() == nil) || r.isReachedAt(ctx, port.recorded) {
 			continue
 		}
-		wrong = append(wrong, fmt.Sprintf("listen.%s is %s, and the others look for this node at %s", port.key, port.listen, port.recorded))
+		mismatches = append(mismatches, fmt.Sprintf("listen.%s is %s, and the others look for this node at %s", port.key, port.listen, port.recorded))
 		moveCommand += " --" + port.key + " " + dialableAddress(port.listen)
 	}
-	if len(wrong) == 0 {
+	if len(mismatches) == 0 {
 		return nil
 	}
-	return fmt.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml, or ask the hub to change the record: %s", strings.Join(wrong, "; "), moveCommand)
+	return fmt.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml, or ask the hub to change the record: %s", strings.Join(mismatches, "; "), moveCommand)
 }
 
-// dialableAddress returns an address to which other nodes can connect. If a node listens at all addresses of its
-// machine, it does not know which address other nodes can reach. The result then has the word HOST, which a person must
-// replace.
+// dialableAddress converts a listen address into an address to suggest to the operator. A wildcard
+// host is replaced with the placeholder HOST, because the node does not know which of its addresses
+// peers can reach.
 func dialableAddress(listen string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
@@ -89,14 +88,13 @@ func dialableAddress(listen string) string {
 	return listen
 }
 
-// sameHost reports whether two addresses have the same host.
 func sameHost(a, b string) bool {
 	hostA, _, _ := net.SplitHostPort(a)
 	hostB, _, _ := net.SplitHostPort(b)
 	return hostA == hostB
 }
 
-// isReachedAt reports whether a connection to an address reaches this node.
+// isReachedAt reports whether dialing address reaches this node.
 func (r *recovery) isReachedAt(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -111,7 +109,7 @@ func (r *recovery) isReachedAt(ctx context.Context, address string) bool {
 	return tls.Client(tracked, config).HandshakeContext(ctx) == nil
 }
 
-// hostsOf returns the hosts in a node's record.
+// hostsOf returns the distinct hosts in a node's record.
 func hostsOf(record *risk.PutNode) (hosts []string) {
 	for _, address := range []string{record.Raft, record.API, record.HTTP} {
 		if host, _, err := net.SplitHostPort(address); err == nil && !slices.Contains(hosts, host) {

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If the recorded address differs from the address at which the node listens, address translation may connect them.
-// compareAddresses must return an error only if the node really cannot be reached at the recorded address.
+// Behind NAT, the recorded address legitimately differs from the listen address. compareAddresses
+// must fail only if the node really is unreachable at the recorded address.
 func TestWrongRecordedAddressIsReported(t *testing.T) {
 	n := newStoppedNode(t)
 	n.env = Environment{}.withDefaults()
@@ -28,30 +28,30 @@ func TestWrongRecordedAddressIsReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	unreachable := closedListener.Addr().String()
-	for name, c := range map[string]struct {
+	for name, tc := range map[string]struct {
 		listen, recorded string
 		uptime           time.Duration
 		wantError        bool
 	}{
 		"the node listens at the recorded address":                                  {unreachable, unreachable, time.Hour, false},
 		"the node listens at another port":                                          {"127.0.0.1:2", unreachable, 0, true},
-		"the node listens at another port, with address translation":                {"127.0.0.1:2", reachable, time.Hour, false},
+		"the node listens at another port, behind NAT":                              {"127.0.0.1:2", reachable, time.Hour, false},
 		"the node listens at all addresses, and has just started":                   {"0.0.0.0:1", unreachable, time.Second, false},
 		"the node listens at all addresses, but has not become ready for an hour":   {"0.0.0.0:1", unreachable, time.Hour, true},
 		"the node listens at all addresses, and is reached at the recorded address": {"0.0.0.0:1", reachable, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n.cfg.Listen = ListenConfig{Raft: c.listen, API: "a:1", HTTP: "a:2"}
-			record := &risk.PutNode{Name: "n1", Institution: "member", Raft: c.recorded, API: "a:1", HTTP: "a:2"}
-			err := n.recovery.compareAddresses(t.Context(), record, c.uptime, n.ready)
-			if (err != nil) != c.wantError || err != nil && !strings.Contains(err.Error(), "listen.raft is "+c.listen+", and the others look for this node at "+c.recorded) {
-				t.Errorf("%v, want an error: %v", err, c.wantError)
+			n.cfg.Listen = ListenConfig{Raft: tc.listen, API: "a:1", HTTP: "a:2"}
+			record := &risk.PutNode{Name: "n1", Institution: "member", Raft: tc.recorded, API: "a:1", HTTP: "a:2"}
+			err := n.recovery.compareAddresses(t.Context(), record, tc.uptime, n.ready)
+			if (err != nil) != tc.wantError || err != nil && !strings.Contains(err.Error(), "listen.raft is "+tc.listen+", and the others look for this node at "+tc.recorded) {
+				t.Errorf("got %v, wantError=%v", err, tc.wantError)
 			}
 		})
 	}
 }
 
-// listenWithCertificate listens with a node's certificate, and returns the address.
+// listenWithCertificate starts a TLS listener with a node's certificate, and returns its address.
 func listenWithCertificate(t *testing.T, creds *Credentials) string {
 	t.Helper()
 	l, err := tls.Listen("tcp", "127.0.0.1:0", creds.ServerTLS(atAPI))
@@ -66,7 +66,7 @@ func listenWithCertificate(t *testing.T, creds *Credentials) string {
 			if err != nil {
 				return
 			}
-			_, _ = io.Copy(io.Discard, conn) // includes the handshake; ends when the other side closes
+			_, _ = io.Copy(io.Discard, conn) // performs the handshake
 			_ = conn.Close()
 		}
 	}()

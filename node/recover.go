@@ -95,7 +95,7 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 	}
 	known := newKnownPeers(cfg, self.Node, founding)
 	known.store = s
-	if _, err := known.recorded(); err != nil {
+	if _, err := known.fromStore(); err != nil {
 		return asked, err // without this list, a node might not be asked
 	}
 	addresses := known.addresses()

@@ -22,9 +22,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// fetchState replaces the store of this node with a copy from another node. This node must not run. The other node must
-// prove that its ledger continues this node's ledger. The old store remains until the copy is complete, verified and on
-// disk.
+// fetchState replaces the store of this stopped node with a copy from the named peer. The peer must
+// prove that its ledger extends the local ledger. The old store is kept until the copy is complete,
+// verified and on disk.
 func fetchState(ctx context.Context, cfg *Config, name string) error {
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
 	if err != nil {
@@ -32,8 +32,8 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 	}
 	var source *peerledger.SignedLedger
 	_, err = withState(cfg, func(s *store.Store, _ *RecoverInfo) error {
-		asked, err := askAllNodes(ctx, cfg, creds, s)
-		if err := errors.Join(err, asked.refuseRecovery()); err != nil {
+		responses, err := askAllNodes(ctx, cfg, creds, s)
+		if err := errors.Join(err, responses.refuseRecovery()); err != nil {
 			return err
 		}
 		source, err = findSource(ctx, cfg, creds, s, name)
@@ -54,17 +54,17 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 	newState := filepath.Join(tempDir, "state")
 	if err := copyState(ctx, source, cfg, creds, filepath.Join(tempDir, "backup"), newState); err != nil {
 		if ctx.Err() != nil {
-			err = ctx.Err() // replaces the error of gRPC
+			err = ctx.Err() // clearer than the gRPC error
 		}
 		return fmt.Errorf("fetch-from: %s: %w", name, err)
 	}
-	// If the process ends here, the next start removes the fetched files.
+	// After a crash here, the next start removes the fetched files.
 	return store.ReplaceState(filepath.Join(cfg.Data, "state"), newState)
 }
 
-// findSource returns the ledger of the node with this name. It returns an error if the node cannot prove that its
-// ledger continues this node's ledger. It returns nil if the node has no additional data, for example because an
-// earlier call has already fetched this data.
+// findSource returns the named peer's ledger, or an error if the peer cannot prove that it extends
+// the local ledger. It returns nil if the peer has nothing new, for example because an earlier call
+// already fetched its data.
 func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
@@ -76,29 +76,29 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	}
 	index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Name == name && r.Node.String() != cfg.ID })
 	if index < 0 {
-		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; name one of %s, or restore a backup of that node", name, namesOfOthers(nodes, cfg.ID))
+		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; name one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
 	}
-	p := peerledger.New(creds, Environment{}.withDefaults().Dial, nodes[index])
-	peerLedger, err := p.Checkpoint(ctx, network.Origin, nodes)
+	peerClient := peerledger.New(creds, Environment{}.withDefaults().Dial, nodes[index])
+	peerLedger, err := peerClient.Checkpoint(ctx, network.Origin, nodes)
 	hasMore := false
 	if err == nil {
-		hasMore, err = continuesState(ctx, peerLedger, s)
+		hasMore, err = extendsLocalLedger(ctx, peerLedger, s)
 	}
 	if err != nil {
-		p.Close()
+		peerClient.Close()
 		if unreachable, ok := errors.AsType[*url.Error](err); ok {
 			err = fmt.Errorf("%s: cannot be reached (%w); start it, or take another node that is up", name, unreachable.Err)
 		}
 		return nil, fmt.Errorf("fetch-from: %w", err)
 	}
 	if !hasMore {
-		p.Close()
+		peerClient.Close()
 		return nil, nil
 	}
 	return peerLedger, nil
 }
 
-func namesOfOthers(nodes []*risk.PutNode, self string) string {
+func peerNames(nodes []*risk.PutNode, self string) string {
 	var names []string
 	for _, n := range nodes {
 		if n.Node.String() != self {
@@ -109,9 +109,9 @@ func namesOfOthers(nodes []*risk.PutNode, self string) string {
 	return strings.Join(names, ", ")
 }
 
-// continuesState reports whether the ledger of another node continues this node's ledger and has more leaves. It
-// returns an error if no other institution confirms that ledger, or if the two ledgers differ.
-func continuesState(ctx context.Context, l *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
+// extendsLocalLedger reports whether l is a strict extension of the local ledger. It returns an
+// error if no other institution has cosigned l, or if the ledgers have forked.
+func extendsLocalLedger(ctx context.Context, l *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
 	if !l.IsCosigned() {
 		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust it, %s", l.Node.Name, manualAdvice)
 	}
@@ -124,8 +124,8 @@ func continuesState(ctx context.Context, l *peerledger.SignedLedger, s *store.St
 
 const manualAdvice = "have its institution make a backup of it (risknet node backup), move the directories state and raft out of the data directory here, restore that backup (risknet node restore) and recover again"
 
-// copyState downloads a backup of another node to a file, and unpacks it in the directory newState. It returns an
-// error if the result does not match the node's signed checkpoint l.
+// copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
+// returns an error if the result does not match the signed size and root hash in l.
 func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, creds *Credentials, file, newState string) error {
 	archive, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -155,25 +155,25 @@ func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, cre
 	return nil
 }
 
-// reservingFile is a file that refuses writes before the disk is full. It is needed because another node decides how
-// much data it sends.
+// reservingFile is a file that fails writes that would leave fewer than reserve bytes free on the
+// disk. It protects against a peer that sends too much data.
 type reservingFile struct {
 	*os.File
 	reserve uint64
 }
 
-func (f *reservingFile) Write(p []byte) (int, error) {
+func (f *reservingFile) Write(peerClient []byte) (int, error) {
 	free, err := system.FreeBytes(filepath.Dir(f.Name()))
 	if err != nil {
 		return 0, err
 	}
-	if free < f.reserve+uint64(len(p)) {
+	if free < f.reserve+uint64(len(peerClient)) {
 		return 0, fmt.Errorf("%s: %d bytes are free there, and disk.reserve is %d; free some first", filepath.Dir(f.Name()), free, f.reserve)
 	}
-	return f.File.Write(p)
+	return f.File.Write(peerClient)
 }
 
-func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials, to io.Writer) error {
+func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials, w io.Writer) error {
 	peers := newPeers(creds, Environment{}.withDefaults().Dial)
 	defer peers.closeAll()
 	conn, err := peers.dial(addressOf(record))
@@ -194,7 +194,7 @@ func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials
 		case err != nil:
 			return fmt.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}
-		if _, err := to.Write(part.Data); err != nil {
+		if _, err := w.Write(part.Data); err != nil {
 			return err
 		}
 	}

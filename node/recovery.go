@@ -8,26 +8,27 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// recovery decides whether a node can use its data, and what happens if it cannot:
+// recovery decides whether a node may use its data, and what to do if it may not. Its methods are
+// spread over these files:
 //
-//   - datacheck.go: finds out whether the data directory belongs to this node and has its newest data
-//   - evidence.go: asks the other nodes which data of this node they have seen, and rebuilds this node if it has less
-//   - anchor.go: saves the last position of this node's data, in a directory that is not lost together with the data
-//   - founding.go: decides whether a node without data founds its network
-//   - supervise.go: starts the node again after a failure, or ends it
-//   - recordedaddress.go: verifies that the other nodes can connect to this node
-//   - ahead.go: verifies that the network has all commands of this node
+//   - datacheck.go verifies that the data directory belongs to this node and is up to date.
+//   - evidence.go asks peers how far this node had progressed, and rebuilds it if it lost data.
+//   - anchor.go saves the node's last position outside the data directory.
+//   - founding.go decides whether a node without data creates a new network.
+//   - supervise.go restarts or stops the node after a failure.
+//   - recordedaddress.go verifies that peers can reach this node.
+//   - ahead.go verifies that the network has all of this node's commands.
 type recovery struct {
 	*base
 	disk  *disk
-	store *store.Store // nil until it is open
+	store *store.Store // nil until the store is open
 
 	self     incarnation
 	anchor   *anchor
 	known    *knownPeers
 	founding founding
 
-	damage       chan struct{} // has a value if a check has found possible damage
+	damage       chan struct{} // signaled when a payment check suspects corruption
 	initial      initialSync
 	misdirected  misdirected
 	wrongAddress atomic.Pointer[error] // alarm: the record has a wrong address; see recordedaddress.go
@@ -36,7 +37,7 @@ type recovery struct {
 	runsTwice    atomic.Pointer[error] // alarm: this node runs twice; see duplicatequery.go
 }
 
-// newRecovery is called before the store is opened, because openIdentity may have to move the store to another
+// newRecovery must be called before the store is opened, because openIdentity may move the store's
 // directory.
 func newRecovery(b *base, disk *disk, founding []*risk.Signed) *recovery {
 	r := &recovery{base: b, disk: disk, damage: make(chan struct{}, 1),
@@ -46,7 +47,7 @@ func newRecovery(b *base, disk *disk, founding []*risk.Signed) *recovery {
 	return r
 }
 
-// useState is called when the store is open.
+// useState completes the initialization once the store is open.
 func (r *recovery) useState(s *store.Store) error {
 	r.store, r.known.store = s, s
 	network, err := s.Network()

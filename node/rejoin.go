@@ -21,36 +21,38 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If the network continues without some commands of a node (see ahead.go), a person can make the node join it again
-// with `risknet node rejoin`. This file saves the node's data, and lists the commands that must be reported again.
+// If the network has lost some of a node's commands (see ahead.go), an operator can make the node
+// join again with `risknet node rejoin`. The code in this file sets the node's data aside, and
+// lists the commands that must be submitted again.
 
-// LackedCommand is an accepted command of this node's institution that the network lacks.
+// LackedCommand is an accepted command of this node's institution that is missing from the network.
 type LackedCommand struct {
-	Leaf   uint64    `json:"leaf"` // in the ledger that was put aside
+	Leaf   uint64    `json:"leaf"` // index in the old ledger
 	At     time.Time `json:"at"`
 	Signed []byte    `json:"signed"` // the signed command; see risk.DecodeSigned
 }
 
-// LackedCount is the number of commands of another institution that the network lacks.
+// LackedCount counts another institution's commands that are missing from the network.
 type LackedCount struct {
-	Reporter string    `json:"reporter"` // its reporter id
+	Reporter string    `json:"reporter"` // the institution's pseudonymous id
 	Commands int       `json:"commands"`
-	Since    time.Time `json:"since"` // time of the first of these commands
+	Since    time.Time `json:"since"` // time of the first missing command
 }
 
-// RejoinInfo describes the commands of a node that the network lacks, and where its data is.
+// RejoinInfo describes the commands that are missing from the network, and where the node's old
+// data was saved.
 type RejoinInfo struct {
-	Commands     int             // number of commands of all institutions
+	Commands     int             // total for all institutions
 	OwnCommands  []LackedCommand // commands of this node's institution
-	Others       []LackedCount   // in the order of their first commands
-	Server       string          // the server id for the next start; empty if nothing changed
-	SavedDir     string          // the directory to which the old data was moved
-	File         string          // the file with OwnCommands, for ReadLacked; may be empty
-	EarlierFiles []string        // such files of earlier calls of Rejoin
+	Others       []LackedCount   // other institutions, ordered by first missing command
+	Server       string          // raft id for the next start; empty if nothing changed
+	SavedDir     string          // where the old data was moved
+	File         string          // file with OwnCommands, or ""; see ReadLacked
+	EarlierFiles []string        // the File of each earlier Rejoin
 }
 
-// CompareWithNetwork returns the same result as Rejoin, but changes nothing. If Rejoin was called and the node has
-// not started since, it returns the result of that call.
+// CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
+// returns the result of that call.
 func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -70,58 +72,60 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	return compareWhileStopped(ctx, &cfg)
 }
 
-// Rejoin moves the shared data of a stopped node to another directory, so that its next start joins the network without
-// data. Data that only the institution has, such as its own advice about subjects, remains in use. If the process ends
-// before Rejoin has finished, the next call does the remaining steps.
+// Rejoin moves the replicated data of a stopped node aside, so that the node joins the network
+// empty at its next start. The institution's local data, such as its overrides, stays in place. If
+// Rejoin is interrupted, the next call completes it.
 func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
 		return RejoinInfo{}, err
 	}
 	defer lock.Close()
-	last, err := readRejoin(&cfg)
+	lastRecord, err := readRejoin(&cfg)
 	if err != nil {
 		return RejoinInfo{}, err
 	}
-	if last.isPending(&cfg) {
-		if err := last.finish(&cfg); err != nil {
+	if lastRecord.isPending(&cfg) {
+		if err := lastRecord.finish(&cfg); err != nil {
 			return RejoinInfo{}, err
 		}
 	}
-	if info, err := lastRejoinResult(&cfg, last); info != nil || err != nil {
+	if info, err := lastRejoinResult(&cfg, lastRecord); info != nil || err != nil {
 		return *cmp.Or(info, &RejoinInfo{}), err
 	}
 	info, err := compareWhileStopped(ctx, &cfg)
 	if err != nil {
 		return info, err
 	}
-	decided, err := decideRejoin(&cfg, &info)
+	record, err := decideRejoin(&cfg, &info)
 	if err != nil {
 		return info, err
 	}
-	// If the process ends from here on, the next start of the node or the next call of Rejoin does the remaining steps.
-	if err := decided.finish(&cfg); err != nil {
+	// After a crash from here on, the next node start or the next Rejoin completes the remaining
+	// steps.
+	if err := record.finish(&cfg); err != nil {
 		return info, err
 	}
-	return decided.info(&cfg)
+	return record.info(&cfg)
 }
 
 // lastRejoinResult returns the result of the last Rejoin if the node has not started since. Otherwise
 // it returns nil.
-func lastRejoinResult(cfg *Config, last *rejoinRecord) (*RejoinInfo, error) {
+func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error) {
 	hasData, err := dirHasData(cfg.Data)
-	if err != nil || hasData || last == nil {
+	if err != nil || hasData || lastRecord == nil {
 		return nil, err
 	}
 	current, err := readIncarnation(cfg.Data)
-	if err != nil || current == nil || current.Number != last.Number {
+	if err != nil || current == nil || current.Number != lastRecord.Number {
 		return nil, err
 	}
-	info, err := last.info(cfg)
+	info, err := lastRecord.info(cfg)
 	return &info, err
 }
 
-// decideRejoin saves the commands that must be reported again, and then the decision to rejoin.
+// decideRejoin saves the commands that must be submitted again, and then commits to the rejoin by
+// writing a rejoinRecord.
 func decideRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 	self, err := nextIncarnation(cfg)
 	if err != nil {
@@ -145,7 +149,7 @@ func decideRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 	return record, record.write(cfg)
 }
 
-// compareWhileStopped finds the commands of a node that the network lacks. The node must not run.
+// compareWhileStopped finds the commands of a stopped node that are missing from the network.
 func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err error) {
 	reporter, err := risk.ParseID(cfg.Reporter)
 	if err != nil {
@@ -205,11 +209,11 @@ func (info *RejoinInfo) addOther(reporter string, at time.Time) {
 	info.Others[i].Commands++
 }
 
-// maxLeaderWait is the maximum time to wait until any other node is ready. If this node was the leader until now, the
-// others must first elect a new one.
+// maxLeaderWait is how long to wait for a peer to become ready. If this node was the leader, the
+// peers need time to elect a new one.
 const maxLeaderWait = 20 * time.Second
 
-// longestLedger returns the longest ledger of the network's ready nodes.
+// longestLedger returns the longest ledger among the ready peers.
 func (r *recovery) longestLedger(ctx context.Context) (*peerledger.KnownLedger, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxLeaderWait)
 	defer cancel()
@@ -245,7 +249,7 @@ func writeLacked(path string, commands []LackedCommand) error {
 	return errors.Join(out.Flush(), f.Sync(), f.Close())
 }
 
-// ReadLacked reads the file that Rejoin has written.
+// ReadLacked reads the file of missing commands that Rejoin wrote.
 func ReadLacked(path string) (commands []LackedCommand, err error) {
 	f, err := os.Open(path)
 	if err != nil {

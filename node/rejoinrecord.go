@@ -14,11 +14,11 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// rejoinRecord is the decision to make a node join again without data, which begins a new incarnation of the node. As
-// soon as the decision is on disk, it is final: if the process ends, the next start of the node or the next call of
-// Rejoin does the remaining steps.
+// rejoinRecord records the decision to make a node join the network again with empty data. Writing
+// the record is the commit point: after a crash, the next node start or the next Rejoin completes
+// the remaining steps.
 type rejoinRecord struct {
-	Number   uint64        `json:"number"` // number of the node's next incarnation
+	Number   uint64        `json:"number"` // the node's next incarnation; see datacheck.go
 	Done     bool          `json:"done"`   // no steps remain
 	Commands int           `json:"commands"`
 	Others   []LackedCount `json:"others,omitempty"`
@@ -30,7 +30,7 @@ const (
 	unreportedFile = "unreported.ndjson"
 )
 
-// readRejoin reads the last decision. It returns nil if there is none.
+// readRejoin reads the last record, or returns nil if there is none.
 func readRejoin(cfg *Config) (*rejoinRecord, error) {
 	path := filepath.Join(cfg.Data, rejoinFile)
 	text, err := os.ReadFile(path)
@@ -60,12 +60,12 @@ func (record *rejoinRecord) savedDir(cfg *Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("%s%013d", keptPrefix, record.Number))
 }
 
-// unreportedPath returns the path of the file with the commands that must be reported again.
+// unreportedPath returns the path of the file that lists the commands to submit again.
 func (record *rejoinRecord) unreportedPath(cfg *Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("unreported-%013d.ndjson", record.Number))
 }
 
-// isPending reports whether there are remaining steps.
+// isPending reports whether steps remain. The record may be nil.
 func (record *rejoinRecord) isPending(cfg *Config) bool {
 	if record == nil || record.Done {
 		return false
@@ -74,7 +74,7 @@ func (record *rejoinRecord) isPending(cfg *Config) bool {
 	return err != nil || current == nil || current.Number < record.Number
 }
 
-// finish does all remaining steps.
+// finish runs all steps.
 func (record *rejoinRecord) finish(cfg *Config) error {
 	for _, step := range record.steps(cfg) {
 		if err := step(); err != nil {
@@ -84,7 +84,8 @@ func (record *rejoinRecord) finish(cfg *Config) error {
 	return nil
 }
 
-// steps returns all steps. Each step can be repeated, because the process can end after any step.
+// steps returns the steps of a rejoin. They are idempotent, because finish repeats them after a
+// crash.
 func (record *rejoinRecord) steps(cfg *Config) []func() error {
 	r := &recovery{base: &base{cfg: *cfg}}
 	move := func(from, to string) func() error {
@@ -142,7 +143,7 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 	return info, err
 }
 
-// finishRejoin is called when the node starts. If Rejoin was interrupted, it does the remaining steps.
+// finishRejoin completes an interrupted Rejoin. It is called at startup.
 func finishRejoin(cfg *Config, log *slog.Logger) error {
 	record, err := readRejoin(cfg)
 	if err != nil || !record.isPending(cfg) {
@@ -162,9 +163,9 @@ func finishRejoin(cfg *Config, log *slog.Logger) error {
 	return nil
 }
 
-// removeUndecided deletes the files of a call of Rejoin that was interrupted before its decision was on disk.
-func removeUndecided(data string) error {
-	entries, err := os.ReadDir(data)
+// removeUndecided cleans up after a Rejoin that was interrupted before it wrote its record.
+func removeUndecided(dataPath string) error {
+	entries, err := os.ReadDir(dataPath)
 	if err != nil {
 		return err
 	}
@@ -172,9 +173,9 @@ func removeUndecided(data string) error {
 		if !strings.HasPrefix(e.Name(), keptPrefix) {
 			continue
 		}
-		hasData, err := dirHasData(filepath.Join(data, e.Name()))
+		hasData, err := dirHasData(filepath.Join(dataPath, e.Name()))
 		if err == nil && !hasData {
-			err = os.RemoveAll(filepath.Join(data, e.Name()))
+			err = os.RemoveAll(filepath.Join(dataPath, e.Name()))
 		}
 		if err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// newDecidedRejoin returns the configuration of a node. Rejoin has just saved its decision for this node, and has done
-// no further steps. One command must be reported again.
+// newDecidedRejoin sets up a node whose Rejoin was interrupted right after writing its record. One
+// command must be submitted again.
 func newDecidedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	t.Helper()
 	cfg := newIncarnationConfig(t, 1)
@@ -26,12 +26,12 @@ func newDecidedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	return cfg, record
 }
 
-// verifyRejoined returns an error if Rejoin has not moved the data to another directory, or if the node cannot start
-// without data.
+// verifyRejoined returns an error unless the old data was moved aside and the node is ready to
+// start empty.
 func verifyRejoined(cfg *Config, info RejoinInfo) error {
 	for _, name := range incarnationDirs {
 		if text, err := os.ReadFile(filepath.Join(info.SavedDir, name, "file")); err != nil || string(text) != name {
-			return fmt.Errorf("aside: %q, %w", text, err)
+			return fmt.Errorf("reading the saved data: got %q, %w", text, err)
 		}
 	}
 	if !strings.HasPrefix(filepath.Base(info.SavedDir), keptPrefix) {
@@ -58,24 +58,24 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 	return nil
 }
 
-// The process ends after some steps. Then Rejoin is called again, or the node is started. Both must do the remaining
-// steps.
+// Rejoin is interrupted after each possible step. Both a second Rejoin and a node start must
+// complete it.
 func TestInterruptedRejoinIsFinished(t *testing.T) {
 	_, example := newDecidedRejoin(t)
-	steps := len(example.steps(&Config{}))
-	for stepsDone := range steps + 1 {
-		for _, isStarted := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%d of %d steps, start %v", stepsDone, steps, isStarted), func(t *testing.T) {
+	numSteps := len(example.steps(&Config{}))
+	for stepsDone := range numSteps + 1 {
+		for _, startNode := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%d of %d steps, start %v", stepsDone, numSteps, startNode), func(t *testing.T) {
 				cfg, record := newDecidedRejoin(t)
 				for _, step := range record.steps(cfg)[:stepsDone] {
 					if err := step(); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if _, err := CompareWithNetwork(t.Context(), *cfg); (err != nil) != (stepsDone < steps-1) {
+				if _, err := CompareWithNetwork(t.Context(), *cfg); (err != nil) != (stepsDone < numSteps-1) {
 					t.Errorf("without --yes: %v", err)
 				}
-				if isStarted {
+				if startNode {
 					if err := finishRejoin(cfg, slog.New(slog.DiscardHandler)); err != nil {
 						t.Fatal(err)
 					}
@@ -111,8 +111,8 @@ func TestFilesOfAnUndecidedRejoinAreRemoved(t *testing.T) {
 	}
 }
 
-// The node has begun a later incarnation (without data) since the decision. So the decision is out of date, and must
-// not change the new data.
+// The node was rebuilt after the record was written. The record is obsolete and must not affect the
+// new data.
 func TestRejoinIsNotRepeatedForALaterIncarnation(t *testing.T) {
 	cfg, record := newDecidedRejoin(t)
 	if err := testIncarnation(record.Number + 1).write(cfg.Data); err != nil {
@@ -122,6 +122,6 @@ func TestRejoinIsNotRepeatedForALaterIncarnation(t *testing.T) {
 		t.Fatal(err)
 	}
 	if hasData, err := dirHasData(cfg.Data); err != nil || !hasData {
-		t.Errorf("the node has data: %v, %v", hasData, err)
+		t.Errorf("got hasData=%v, %v; want true", hasData, err)
 	}
 }

@@ -17,24 +17,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A leader answers a command with a promise: the command will be in the ledger. If another node becomes the leader,
-// raft can remove the command from the log. So the node that has given the promise first saves the command in a file,
-// and proposes it again. It deletes the file when the command is in the ledger, or cannot be accepted any more.
+// When the leader accepts a command, it promises the client that the command will appear in the
+// ledger. After a leader change, however, raft may drop the command from the log. To keep its
+// promise, the old leader saves the dropped command in a file and proposes it again. It deletes the
+// file once the command is in the ledger or can no longer be accepted.
 
 const (
-	// maxResubmits is the maximum number of saved entries. A leader never processes more commands at the same time.
+	// maxResubmits is the maximum number of saved entries. A leader never has more commands in
+	// flight.
 	maxResubmits = 256
-	// resubmitInterval is the time after which saved entries are proposed again.
+	// resubmitInterval is how often saved entries are retried.
 	resubmitInterval = 5 * time.Second
 )
 
 func (r *replication) resubmitDir() string { return filepath.Join(r.cfg.Data, "owed") }
 
-// onDropped is called before an entry is removed from the log, because the new leader does not have it.
+// onDropped is called before raft removes an entry that the new leader does not have.
 func (r *replication) onDropped(payload []byte) {
 	entry, err := risk.DecodeEntry(payload)
 	if err != nil || entry.Proposer != r.id {
-		return // this node has not promised the command
+		return // this node made no promise for it
 	}
 	if err := r.queueResubmit(entry.Signed.ID(), payload); err != nil {
 		r.log.Error("alarm", "error", fmt.Errorf("a promise may be broken: command %s was removed from the log and could not be saved: %w", entry.Signed.ID(), err))
@@ -42,11 +44,11 @@ func (r *replication) onDropped(payload []byte) {
 	}
 	select {
 	case r.dropped <- struct{}{}:
-	default: // there is a signal already
+	default: // already signaled
 	}
 }
 
-// queueResubmit saves an entry, so that runResubmits proposes it again.
+// queueResubmit saves an entry for runResubmits.
 func (r *replication) queueResubmit(command risk.Hash, payload []byte) error {
 	if err := os.MkdirAll(r.resubmitDir(), 0o700); err != nil {
 		return err
@@ -57,7 +59,8 @@ func (r *replication) queueResubmit(command risk.Hash, payload []byte) error {
 	return env.WriteFile(filepath.Join(r.resubmitDir(), command.String()), payload)
 }
 
-// pendingResubmits returns the names of the files with saved entries. It ignores incomplete files, which end in .new.
+// pendingResubmits returns the file names of the saved entries. It skips incomplete files, which
+// end in .new.
 func (r *replication) pendingResubmits() (names []string, err error) {
 	entries, err := os.ReadDir(r.resubmitDir())
 	if errors.Is(err, os.ErrNotExist) {
@@ -71,7 +74,7 @@ func (r *replication) pendingResubmits() (names []string, err error) {
 	return names, err
 }
 
-// runResubmits regularly proposes all saved entries to the current leader.
+// runResubmits periodically proposes all saved entries to the current leader.
 func (r *replication) runResubmits(ctx context.Context) error {
 	tick := time.NewTicker(resubmitInterval)
 	defer tick.Stop()
@@ -105,8 +108,8 @@ func (r *replication) resubmitAll(ctx context.Context) error {
 
 var errNoLeaderAccepts = errors.New("no leader accepts it now")
 
-// resubmit proposes the entry in a file again, and deletes the file. If no leader accepts the entry now, it returns
-// errNoLeaderAccepts, and the file remains.
+// resubmit proposes the entry saved in file, and then deletes the file. If no leader is available,
+// it keeps the file and returns errNoLeaderAccepts.
 func (r *replication) resubmit(ctx context.Context, file string) error {
 	payload, err := os.ReadFile(file)
 	if err != nil {
@@ -132,7 +135,7 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 	default:
 		r.log.Warn("a promised command is no longer accepted", "command", entry.Signed.ID(), "error", err)
 	}
-	// If the process ends here, the command is proposed once more. This is harmless, because the ledger accepts it
-	// once.
+	// After a crash here, the command is proposed again. That is harmless, because the ledger
+	// rejects duplicates.
 	return os.Remove(file)
 }

@@ -17,12 +17,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// The hub can turn a rule off for a limited time. rulesOff writes this to the log, and raises an alarm.
+// rulesOff logs temporarily disabled rules and raises an alarm for them. Only the hub, the
+// institution that operates the network, can disable a rule.
 type rulesOff struct {
 	*base
-	checker *check.Checker
-	mu      sync.Mutex
-	known   []check.RuleOff // rules that were off at the last call of logChanges
+	checker  *check.Checker
+	mu       sync.Mutex
+	previous []check.RuleOff // disabled rules as of the last logChanges
 }
 
 // logChanges logs the rules that were turned off or on since the last call.
@@ -33,21 +34,21 @@ func (r *rulesOff) logChanges() {
 	isMissing := func(list []check.RuleOff, rule check.RuleOff) bool {
 		return !slices.ContainsFunc(list, func(off check.RuleOff) bool { return off.Rule == rule.Rule })
 	}
-	for _, rule := range r.known {
+	for _, rule := range r.previous {
 		if isMissing(current, rule) {
 			r.log.Warn("a rule is no longer off", "rule", rule.Rule)
 		}
 	}
 	for _, rule := range current {
-		if isMissing(r.known, rule) {
+		if isMissing(r.previous, rule) {
 			r.log.Warn("the hub has turned a rule off: checks ignore it", "rule", rule.Rule, "until", apiv1.Moment(rule.Until))
 		}
 	}
-	r.known = current
+	r.previous = current
 }
 
-// watch calls logChanges every second. This is necessary because rules are turned on again at a set time, without a
-// command.
+// watch calls logChanges every second. Polling is needed because a rule is re-enabled at a set
+// time, without a command.
 func (r *rulesOff) watch(ctx context.Context) error {
 	for {
 		r.logChanges()
@@ -57,25 +58,25 @@ func (r *rulesOff) watch(ctx context.Context) error {
 	}
 }
 
-// alarms returns an alarm for each rule that is off. The text is the same on every node, so that a person who reads the
-// alarms of all nodes sees that they are about the same rule.
+// alarms returns an alarm for each disabled rule. The text is identical on every node, so that
+// operators can tell that the alarms are duplicates.
 func (r *rulesOff) alarms() (list []string) {
-	for _, o := range r.checker.RulesOff() {
-		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", o.Rule, apiv1.Moment(o.Until), o.Rule))
+	for _, rule := range r.checker.RulesOff() {
+		list = append(list, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.Moment(rule.Until), rule.Rule))
 	}
 	return list
 }
 
-// validateRule returns an error if a command turns off a rule that the rule set does not have, for example because
-// its id is misspelt. The ledger would accept this command, because it does not read the text of rule sets.
+// validateRule rejects a command that disables a nonexistent rule, for example because of a typo.
+// The state machine would accept the command, because it does not parse rule sets.
 func (r *replication) validateRule(p *risk.SwitchRule) error {
 	source, set, err := r.store.RuleSource(p.Version)
 	if err != nil || set == nil || p.Millis == 0 {
-		return nil // Millis is 0 if the rule is turned on again
+		return nil // Millis == 0 re-enables the rule
 	}
 	parsed, err := rules.Parse(source)
 	if err != nil {
-		return nil // the rule set is written for a newer program
+		return nil // the rule set needs a newer release
 	}
 	var ids []string
 	for _, rule := range parsed.Rules {

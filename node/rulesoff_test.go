@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// The log must say once that a rule was turned off, and once that it is on again because its time is over.
+// A rule must be logged once when it is disabled, and once when it is automatically re-enabled.
 func TestTurnedOffRulesAreLoggedOnce(t *testing.T) {
 	now := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	checker, err := check.New(check.Config{Now: func() time.Time { return now }})
@@ -20,12 +20,12 @@ func TestTurnedOffRulesAreLoggedOnce(t *testing.T) {
 	}
 	var out bytes.Buffer
 	r := &rulesOff{base: &base{log: slog.New(slog.NewTextHandler(&out, nil))}, checker: checker}
-	expectLog := func(want string, count int, alarms int) {
+	expectLog := func(want string, wantLines int, wantAlarms int) {
 		t.Helper()
 		r.logChanges()
 		r.logChanges()
-		if strings.Count(out.String(), "level=WARN") != count || !strings.Contains(out.String(), want) || len(r.alarms()) != alarms {
-			t.Errorf("%d alarms; the log says %s", len(r.alarms()), &out)
+		if strings.Count(out.String(), "level=WARN") != wantLines || !strings.Contains(out.String(), want) || len(r.alarms()) != wantAlarms {
+			t.Errorf("got %d alarms and log %s", len(r.alarms()), &out)
 		}
 		out.Reset()
 	}

@@ -6,5 +6,5 @@ import (
 	_ "pgregory.net/rapid" // defines the flag rapid.seed
 )
 
-// Tests with random values use the same values in each run. With the flag -rapid.seed=0 they use new values.
+// Fix the seed so that property tests are repeatable. Use -rapid.seed=0 for a random seed.
 func init() { _ = flag.Set("rapid.seed", "1") }

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A configuration is raft's list of servers. A leader changes it in steps. permitStep returns an error if
-// a step does not follow from the node records. It uses the records as they will be when the entries
-// before the step are applied.
+// permitStep validates one change of the raft configuration. It returns an error unless the change
+// is justified by the node records, the network's replicated membership list. It evaluates the
+// records as they will be once the pending entries are applied.
 func (r *replication) permitStep(before, after []consensus.Server, pending []consensus.Entry) error {
 	nodes, err := r.store.ForeseeNodes(statemachine.Entries(pending))
 	if err != nil {
@@ -26,15 +26,15 @@ func (r *replication) permitStep(before, after []consensus.Server, pending []con
 	return verifyStep(nodes, before, after)
 }
 
-// requireVoters returns an error if a step removes a voter, and the remaining voters are no majority of
-// the recorded voters. Otherwise a leader could remove one voter after the other, and then decide alone.
+// requireVoters rejects a change that removes a voter and leaves no majority of the recorded
+// voters. Otherwise a leader could remove the voters one by one and then decide alone.
 func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) error {
-	recorded, votersBefore, votersAfter := 0, 0, 0
+	recordedVoters, votersBefore, votersAfter := 0, 0, 0
 	for _, record := range nodes {
 		if record.Suffrage != risk.Voter {
 			continue
 		}
-		recorded++
+		recordedVoters++
 		if hasVote(before, record.Node) {
 			votersBefore++
 		}
@@ -42,13 +42,13 @@ func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) erro
 			votersAfter++
 		}
 	}
-	if votersAfter < votersBefore && 2*votersAfter <= recorded {
-		return fmt.Errorf("the step leaves only %d of the %d recorded voters", votersAfter, recorded)
+	if votersAfter < votersBefore && 2*votersAfter <= recordedVoters {
+		return fmt.Errorf("the step leaves only %d of the %d recorded voters", votersAfter, recordedVoters)
 	}
 	return nil
 }
 
-// hasVote reports whether any incarnation of a node has a vote.
+// hasVote reports whether any server in list belongs to node and is a voter.
 func hasVote(list []consensus.Server, node risk.ID) bool {
 	return slices.ContainsFunc(list, func(s consensus.Server) bool {
 		id, _, err := splitServer(s.ID)
@@ -56,9 +56,9 @@ func hasVote(list []consensus.Server, node risk.ID) bool {
 	})
 }
 
-// verifyStep returns an error if a step does not follow from the records. It always allows a step that
-// removes a server, even if the node of this server still has a record. Such a step is needed when a node
-// has lost its data and joins again as a new server.
+// verifyStep returns an error if a change contradicts the node records. Removing a server is always
+// allowed, even if its node still has a record. This is necessary because a node that loses its
+// data rejoins under a new server id.
 func verifyStep(nodes []*risk.PutNode, before, after []consensus.Server) error {
 	if len(nodes) == 0 {
 		return nil // the network is being founded
@@ -95,8 +95,8 @@ func findServer(list []consensus.Server, id string) (consensus.Server, bool) {
 	return list[index], true
 }
 
-// hasAddress reports whether a node has an address already. A node keeps its old address if another one
-// has its new address.
+// hasAddress reports whether list already contains node at address. A node stays at its old address
+// while its new address is in use by another node.
 func hasAddress(list []consensus.Server, node risk.ID, address string) bool {
 	return slices.ContainsFunc(list, func(s consensus.Server) bool {
 		id, _, err := splitServer(s.ID)
@@ -104,9 +104,9 @@ func hasAddress(list []consensus.Server, node risk.ID, address string) bool {
 	})
 }
 
-// acceptServers compares the configuration in a snapshot with the node records in the same snapshot. A
-// node without data accepts any configuration. For example, after a recovery the network has only one
-// server.
+// acceptServers validates a snapshot's raft configuration against the node records in the same
+// snapshot. A node without data accepts any configuration, because a recovered network may
+// legitimately have a single server.
 func (r *replication) acceptServers(want consensus.Position, nodes []*risk.PutNode) error {
 	if r.head().Size == 0 {
 		return nil
@@ -123,17 +123,17 @@ func (r *replication) acceptServers(want consensus.Position, nodes []*risk.PutNo
 	}
 }
 
-// verifyServers verifies a configuration whose earlier steps this node does not know. It returns an error
-// if the configuration lacks a majority of the recorded voters, or has a voter that neither the records
-// nor this node know.
-func verifyServers(nodes []*risk.PutNode, known, servers []consensus.Server) error {
-	if sameServers(known, servers) {
+// verifyServers validates a configuration without knowing the changes that led to it. The
+// configuration must contain a majority of the recorded voters. Each of its voters must appear
+// either in the records or in current, this node's present configuration.
+func verifyServers(nodes []*risk.PutNode, current, servers []consensus.Server) error {
+	if sameServers(current, servers) {
 		return nil
 	}
-	recorded, present := map[risk.ID]*risk.PutNode{}, map[risk.ID]bool{}
+	recordedVoters, present := map[risk.ID]*risk.PutNode{}, map[risk.ID]bool{}
 	for _, record := range nodes {
 		if record.Suffrage == risk.Voter {
-			recorded[record.Node] = record
+			recordedVoters[record.Node] = record
 		}
 	}
 	for _, s := range servers {
@@ -141,7 +141,7 @@ func verifyServers(nodes []*risk.PutNode, known, servers []consensus.Server) err
 		if err != nil {
 			return err
 		}
-		record, isKnown := recorded[id], hasAddress(known, id, s.Address)
+		record, isKnown := recordedVoters[id], hasAddress(current, id, s.Address)
 		switch {
 		case !s.Voter || isKnown && record == nil:
 		case record == nil || !isKnown && s.Address != record.Raft:
@@ -150,8 +150,8 @@ func verifyServers(nodes []*risk.PutNode, known, servers []consensus.Server) err
 			present[id] = true
 		}
 	}
-	if 2*len(present) <= len(recorded) {
-		return fmt.Errorf("configuration of a snapshot: it has only %d of the %d voters that the records name; remove the records of nodes that are gone for good", len(present), len(recorded))
+	if 2*len(present) <= len(recordedVoters) {
+		return fmt.Errorf("configuration of a snapshot: it has only %d of the %d voters that the records name; remove the records of nodes that are gone for good", len(present), len(recordedVoters))
 	}
 	return nil
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The origin is the name of a ledger. A node creates the signers for it only once, and verifies its key before.
+// signersFor caches the signers for each ledger name, and validates the key before it creates new
+// signers.
 func TestSignersAreReused(t *testing.T) {
 	c := newCheckpoints(&base{id: risk.ID{1}}, nil, nil, nil, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	first, err := c.signersFor("net.example/log")
@@ -15,13 +16,13 @@ func TestSignersAreReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if second, _ := c.signersFor("net.example/log"); second != first {
-		t.Error("a second call for an origin returns other signers")
+		t.Error("the second call returned different signers")
 	}
 	if other, err := c.signersFor("other.example/log"); err != nil || other.signer.Name() != "other.example/log" {
 		t.Errorf("the signers of another origin sign as %v, %v", other, err)
 	}
 	c.key[40] ^= 1
 	if _, err := c.signersFor("third.example/log"); err == nil {
-		t.Error("a damaged key has signers")
+		t.Error("signersFor accepted a damaged key")
 	}
 }

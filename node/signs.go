@@ -8,33 +8,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newFindingRecorder returns a function that is called with the last answer about a payment and a new finding about it,
-// such as confirmed_fraud. The finding may make the payment a sign that the payer's card is stolen, or end such a sign.
-// Rules read the number of signs in payer.signs_7d. The amount of a fraud is also removed from the payer's usual amounts.
+// newFindingRecorder returns a callback that updates the payment counters when an institution
+// reports a finding about a payment, such as confirmed_fraud. The callback receives the node's last
+// decision about the payment and the new finding.
+//
+// A "sign" is a payment that suggests that the payer's card is stolen; rules count signs with
+// payer.signs_7d. A finding can turn a payment into a sign or clear it. The amount of a confirmed
+// fraud is also removed from the payer's usual amounts.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
 		dynamics := checker.Dynamics()
 		if dynamics == nil {
 			return
 		}
-		stop, before, now := stopOf(checker, d.Answer), endOf(d.Found().GetResult()), endOf(result)
-		isSign, isFraud := blame.IsSign(stop, now), now == blame.EndedAsFraud
+		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.Found().GetResult()), parseFinding(result)
+		isSign, isFraud := blame.IsSign(stop, newFinding), newFinding == blame.EndedAsFraud
 		hasPassed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
 		subjects, _ := trials.AppendSubjects(nil, d)
 		for i := range subjects {
-			if isSign != blame.IsSign(stop, before) {
+			if isSign != blame.IsSign(stop, oldFinding) {
 				dynamics.ChangeSign(&subjects[i], d.AtMs, isSign)
 			}
-			if hasPassed && isFraud != (before == blame.EndedAsFraud) {
+			if hasPassed && isFraud != (oldFinding == blame.EndedAsFraud) {
 				dynamics.ChangeFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
 			}
 		}
 	}
 }
 
-// stopOf returns why an answer has stopped its payment. After an identity check, the answer still has the reasons, but
-// the payment is not stopped for its amount any more.
-func stopOf(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
+// stopReason returns why an answer stopped its payment. Once the payer has passed an identity
+// check, the answer still lists the original reasons, but the amount no longer stops the payment.
+func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {
 			stop.ByListing = stop.ByListing || r.Listing != ""
@@ -49,7 +53,7 @@ func stopsPayment(adviceName string) bool {
 	return err == nil && advice > risk.Observe
 }
 
-func endOf(finding string) blame.End {
+func parseFinding(finding string) blame.End {
 	switch finding {
 	case "confirmed_good":
 		return blame.EndedWell

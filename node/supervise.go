@@ -15,11 +15,12 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// errReopen ends a node that must be closed and opened again, for example because its data was damaged.
+// errReopen indicates that the node must be closed and reopened, for example because its data is
+// damaged.
 var errReopen = errors.New("the node is opened again")
 
-// Serve opens a node and runs it until the context ends or the node fails. If the node has failed with errReopen, Serve
-// opens the node again. If opened is not nil, Serve calls it each time before the node runs.
+// Serve opens a node and runs it until ctx is done or the node fails. It reopens the node after a
+// recoverable failure. If opened is not nil, Serve calls it each time the node has been opened.
 func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, opened func(*Node)) error {
 	log = alarms.RecordAlarms(log, env.withDefaults().Now)
 	probes, err := openProbes(cfg.Listen.Probe, env.withDefaults(), log)
@@ -45,8 +46,8 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 	}
 }
 
-// watchFailure waits until a part of the node cannot continue. It returns an error that ends the node, and prepares the
-// next start.
+// watchFailure waits for a fatal error in any component. It prepares the next start and returns the
+// error that stops the node.
 func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) error {
 	select {
 	case err := <-raft.Failed():
@@ -61,8 +62,8 @@ func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) er
 	}
 }
 
-// watchStart waits until the store has verified all its checksums, and returns an error if data is damaged. The node
-// already answers checks during this time, but applies no new commands.
+// watchStart waits for the store's startup verification, and returns an error if the data is
+// damaged. Meanwhile the node answers payment checks but applies no commands.
 func (r *recovery) watchStart(ctx context.Context) error {
 	err := r.store.Sound(ctx)
 	if err == nil || ctx.Err() != nil {
@@ -85,8 +86,8 @@ func (r *recovery) handleFailure(err error) error {
 	return fmt.Errorf("this node stops: %w", err)
 }
 
-// alarm logs a problem that a check has found. If memory is damaged, it stops the node. If the store may be damaged, it
-// makes watchDamage read the whole store.
+// alarm handles a problem detected during a payment check. Memory corruption stops the node. Other
+// problems are logged, and suspected store corruption also wakes up watchDamage.
 func (r *recovery) alarm(err error) {
 	if memoryErr, ok := errors.AsType[*system.MemoryError](err); ok {
 		r.stop(memoryErr)
@@ -96,15 +97,16 @@ func (r *recovery) alarm(err error) {
 	if _, isDamage := errors.AsType[*check.DamageError](err); isDamage {
 		select {
 		case r.damage <- struct{}{}:
-		default: // there is a signal already
+		default: // already signaled
 		}
 	}
 }
 
-// watchDamage regularly reads the whole store, and also whenever a check has found possible damage. (Often there is no
-// damage, but two subjects have the same short hash.) If the store is damaged, the node continues until it can be
-// rebuilt from the other nodes. In the meantime the node denies payments whose records are damaged, and answers all
-// other checks correctly.
+// watchDamage verifies the whole store periodically, and whenever a payment check suspects
+// corruption. The suspicion is often just a collision of short hashes.
+//
+// If the store really is damaged, the node keeps running until it can be rebuilt from its peers.
+// Meanwhile it denies payments whose records are damaged, and answers all other checks correctly.
 func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) error {
 	ticker := time.NewTicker(r.cfg.Disk.VerifyEvery)
 	defer ticker.Stop()
@@ -120,7 +122,7 @@ func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) err
 			r.log.Error("alarm", "error", err)
 		}
 		if !errors.Is(err, store.ErrDamaged) {
-			env.Pause(ctx, min(r.cfg.Disk.VerifyEvery, time.Minute)) // checks can report the same token again
+			env.Pause(ctx, min(r.cfg.Disk.VerifyEvery, time.Minute)) // the same false alarm may recur
 			continue
 		}
 		if r.awaitRebuildSources(ctx, raft); ctx.Err() == nil {
@@ -131,8 +133,8 @@ func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) err
 	return nil
 }
 
-// awaitRebuildSources waits until this node can be rebuilt from the others. The ready voters must be a majority without
-// this node, because the network loses the vote of this node when it stops.
+// awaitRebuildSources waits until this node can be rebuilt from its peers. The ready voters must
+// form a majority without this node, because its vote is lost when it stops.
 func (r *recovery) awaitRebuildSources(ctx context.Context, raft *consensus.Replica) {
 	for {
 		voters := 0

@@ -15,46 +15,48 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a machine is copied, two processes run as the same node. The copy can have the same IP address as the original,
-// for example behind address translation. It can connect to the other nodes, but they reach only the original. So when
-// a process opens a raft connection, this node asks the address in the node's record which process answers there.
+// If a machine is cloned, two processes run as the same node. The clone may even appear under the
+// original's IP address, for example behind NAT. It can connect to peers, but connections from
+// peers reach only the original. So when a process opens a raft connection, we ask the node's
+// recorded address which process answers there.
 //
-// The two processes can also differ because the node was restarted, and connections of the old process still exist. But
-// after a restart the old process never sends anything again. So if two processes alternate, one of them is a copy.
+// A mismatch alone proves nothing, because the node may have restarted while connections of the old
+// process linger. But a process that was replaced by a restart never sends anything again. So if
+// two processes alternate, one of them is a clone.
 
-// processHistory has the processes of one node, in the order in which they were seen alive. A process is seen alive
-// when it opens a connection or answers a request.
+// processHistory tracks the order in which the processes of one node were seen alive. A process is
+// seen alive when it opens a connection or answers a request.
 type processHistory struct {
-	newest    process          // the process that was seen alive last
-	lastAlive uint64           // moment until which newest may have been alive
-	earlier   map[process]bool // processes that were seen alive before newest
+	newest    process          // the process most recently seen alive
+	lastAlive uint64           // latest logical time at which newest was seen
+	earlier   map[process]bool // processes seen before newest
 
 	recorded process    // the process that answers at the recorded address
-	assumed  bool       // nobody answers there, so recorded may be wrong
-	askedAt  time.Time  // time of the last request to this address
-	conns    []net.Conn // newest connections that this process has opened
+	assumed  bool       // recorded is a guess, because the address is silent
+	askedAt  time.Time  // when the recorded address was last queried
+	conns    []net.Conn // recent connections opened by recorded
 
-	duplicate  error     // alarm that the node runs twice, or nil
-	provenAt   time.Time // time when two processes last alternated
+	duplicate  error     // the alarm, or nil
+	provenAt   time.Time // when two processes last alternated
 	isReported bool      // the alarm was raised
 }
 
 const (
 	maxEarlierProcesses = 64
-	maxRecordedConns    = 16 // consensus allows no more connections of one peer
-	// duplicateConnTime is the time for which a connection of a copy remains open, so that the copy gets the error.
-	// When the copy then opens a new connection, this proves that it is still alive.
+	maxRecordedConns    = 16 // the per-peer limit of package consensus
+	// duplicateConnTime is how long a clone's connection stays open, so that the clone receives the
+	// error. Reconnecting afterwards proves that the clone is still alive.
 	duplicateConnTime = time.Second
 )
 
 var errDuplicate = errors.New("another process of this node answers at the address of its record")
 
-// nextMoment returns a number that is higher than all earlier numbers. These numbers (moments) show the order of
-// events. The times of a clock could be equal.
+// nextMoment advances and returns a logical clock. Unlike wall-clock times, its values ("moments")
+// order events without ties.
 func (c *copies) nextMoment() uint64 { return c.moments.Add(1) }
 
-// recordAlive records that a process was alive at some moment between began and ended. It returns true if the process
-// has come back, which means that another process of the node was alive in the meantime.
+// recordAlive records that p was alive at some moment between began and ended. It reports whether p
+// has reappeared after a different process was seen.
 func (history *processHistory) recordAlive(p process, began, ended uint64) (hasReturned bool) {
 	if p == history.newest {
 		history.lastAlive = ended
@@ -63,7 +65,7 @@ func (history *processHistory) recordAlive(p process, began, ended uint64) (hasR
 	if began <= history.lastAlive {
 		return false // the order of the two processes is unknown
 	}
-	if history.newest != (process{}) { // zero means an older program, whose processes are unknown
+	if history.newest != (process{}) { // zero means an older release with no process id
 		if len(history.earlier) >= maxEarlierProcesses {
 			clear(history.earlier)
 		}
@@ -84,10 +86,10 @@ func (c *copies) historyOf(node risk.ID) *processHistory {
 	return c.histories[node]
 }
 
-// isDuplicateCaller reports whether a connection comes from another process than the one at the address in the node's
-// record. To find out, it may have to ask the node at this address.
+// isDuplicateCaller reports whether conn comes from a different process than the process at the
+// node's recorded address. It may query that address.
 func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identity, callerProcess process, began uint64, conn *tls.Conn) bool {
-	record := r.recordOf(func(record *risk.PutNode) bool {
+	record := r.findPeerRecord(func(record *risk.PutNode) bool {
 		return record.Name == nodeIdentity.Name && record.Institution == nodeIdentity.Institution
 	})
 	if record == nil {
@@ -101,8 +103,8 @@ func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identi
 	return true
 }
 
-// rememberConn records a connection, so that it can be closed when another process answers at the recorded address
-// later.
+// rememberConn tracks a connection, so that it can be closed if a different process later answers
+// at the recorded address.
 func (c *copies) rememberConn(node risk.ID, conn net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,11 +115,11 @@ func (c *copies) rememberConn(node risk.ID, conn net.Conn) {
 	history.conns = append(history.conns, conn)
 }
 
-// recordOf returns the first record of another node for which matches returns true. It returns nil if there is none.
-func (r *replication) recordOf(matches func(*risk.PutNode) bool) *risk.PutNode {
+// findPeerRecord returns the first record of another node that satisfies matches, or nil.
+func (r *replication) findPeerRecord(matches func(*risk.PutNode) bool) *risk.PutNode {
 	nodes, err := r.store.Nodes()
 	if err != nil {
-		return nil // callers treat this as a node without a record
+		return nil // treated like a missing record
 	}
 	index := slices.IndexFunc(nodes, func(record *risk.PutNode) bool { return record.Node != r.id && matches(record) })
 	if index < 0 {
@@ -126,8 +128,8 @@ func (r *replication) recordOf(matches func(*risk.PutNode) bool) *risk.PutNode {
 	return nodes[index]
 }
 
-// isDuplicateProcess reports whether callerProcess is another process than the one at the address in the node's record.
-// callerProcess was alive after afterMoment.
+// isDuplicateProcess reports whether callerProcess differs from the process at the node's recorded
+// address. The caller is known to have been alive after afterMoment.
 func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNode, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
 	c := &r.copies
 	c.mu.Lock()
@@ -156,8 +158,8 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNo
 	return true
 }
 
-// askRecordedProcess asks which process answers at the address in a record. It returns true if this process has come
-// back after another one.
+// askRecordedProcess queries which process answers at the recorded address. It reports whether that
+// process has reappeared after a different process was seen.
 func (r *replication) askRecordedProcess(ctx context.Context, record *risk.PutNode) (hasReturned bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, serverPatience)
 	defer cancel()
@@ -172,7 +174,7 @@ func (r *replication) askRecordedProcess(ctx context.Context, record *risk.PutNo
 		return false, err
 	}
 	c.mu.Lock()
-	history, answering := c.historyOf(record.Node), readProcess(answer.Process)
+	history, answering := c.historyOf(record.Node), parseProcess(answer.Process)
 	hasReturned = history.recordAlive(answering, began, c.nextMoment())
 	delete(history.earlier, answering)
 	var oldConns []net.Conn
@@ -182,7 +184,7 @@ func (r *replication) askRecordedProcess(ctx context.Context, record *risk.PutNo
 	history.recorded, history.assumed = answering, false
 	c.mu.Unlock()
 	for _, conn := range oldConns {
-		_ = conn.Close() // if its process still runs, it connects again
+		_ = conn.Close() // a live process will reconnect
 	}
 	return hasReturned, nil
 }
@@ -202,7 +204,7 @@ func runsTwiceError(record *risk.PutNode, recorded, second process, from net.Add
 		record.Name, recorded.startTime(), record.API, second.startTime(), host, second.startTime())
 }
 
-// duplicateError returns an error if messages of a peer must not be accepted, because its node runs twice.
+// duplicateError returns an error if the peer is a clone whose messages must be rejected.
 func (r *replication) duplicateError(peer consensus.Peer, server string) error {
 	node, _, err := splitServer(server)
 	if err != nil {
@@ -213,16 +215,16 @@ func (r *replication) duplicateError(peer consensus.Peer, server string) error {
 	defer c.mu.Unlock()
 	history := c.histories[node]
 	if history == nil {
-		return nil // an older program does not send its process
+		return nil // older releases send no process id
 	}
 	if p, ok := peer.(raftPeer); !ok || !p.isDuplicate {
-		r.askAssumedAgain(history, node)
+		r.retryRecordedProcess(history, node)
 		return nil
 	}
 	return history.report(r.log)
 }
 
-// report returns the error for a second process. If it is proven that the node runs twice, it also raises the alarm.
+// report returns the error for a suspected clone. If the clone is proven, it also raises the alarm.
 func (history *processHistory) report(log *slog.Logger) error {
 	if history.duplicate == nil {
 		return errDuplicate
@@ -234,21 +236,21 @@ func (history *processHistory) report(log *slog.Logger) error {
 	return history.duplicate
 }
 
-// askAssumedAgain calls askRecordedProcess again if nobody has answered at the recorded address so far. The caller has
-// locked copies.mu.
-func (r *replication) askAssumedAgain(history *processHistory, node risk.ID) {
+// retryRecordedProcess repeats askRecordedProcess in the background if the recorded address has not
+// answered yet. The caller must hold copies.mu.
+func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID) {
 	c := &r.copies
 	if !history.assumed || time.Since(history.askedAt) < copyCheckInterval || c.runningChecks >= maxAddressChecks {
 		return
 	}
-	record := r.recordOf(func(record *risk.PutNode) bool { return record.Node == node })
+	record := r.findPeerRecord(func(record *risk.PutNode) bool { return record.Node == node })
 	if record == nil {
 		return
 	}
 	history.askedAt = time.Now()
 	c.runningChecks++
 	go func() {
-		_, _ = r.askRecordedProcess(context.Background(), record) // a later call repeats a failed request
+		_, _ = r.askRecordedProcess(context.Background(), record) // a later call retries on failure
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.runningChecks--

@@ -2,34 +2,35 @@ package node
 
 import "testing"
 
-// After a restart, the old process of a node is never alive again. So only a process that comes back after another one
-// proves that the node runs twice. began and ended are the moments between which the process was alive.
+// After a restart, a node's old process never reappears. So only a process that reappears after a
+// different process proves that the node is running twice. Each observation says that a process was
+// alive between the logical times began and ended.
 func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
-	a, b, c, olderProgram := process{1, 1}, process{2, 2}, process{3, 3}, process{}
-	type seen struct {
+	a, b, c, oldRelease := process{1, 1}, process{2, 2}, process{3, 3}, process{}
+	type observation struct {
 		process
 		began, ended uint64
 	}
 	for name, test := range map[string]struct {
-		seen        []seen
-		hasReturned bool // whether the last process has come back
+		seen []observation
+		want bool // result for the last observation
 	}{
-		"one process":               {[]seen{{a, 1, 2}, {a, 3, 4}}, false},
-		"two restarts":              {[]seen{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {c, 7, 8}}, false},
-		"the first process returns": {[]seen{{a, 1, 2}, {b, 3, 4}, {a, 5, 6}}, true},
-		"the first process returns after two others":      {[]seen{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
-		"two processes whose order is unknown":            {[]seen{{a, 1, 2}, {b, 3, 6}, {a, 5, 7}}, false},
-		"an older program, and then a newer one":          {[]seen{{a, 1, 2}, {olderProgram, 3, 4}, {b, 5, 6}}, false},
-		"a process returns after an older program":        {[]seen{{a, 1, 2}, {olderProgram, 3, 4}, {a, 5, 6}}, true},
-		"an older program, a newer one, and an older one": {[]seen{{olderProgram, 1, 2}, {a, 3, 4}, {olderProgram, 5, 6}}, false},
-		"a request that only proves an earlier moment":    {[]seen{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
+		"one process":               {[]observation{{a, 1, 2}, {a, 3, 4}}, false},
+		"two restarts":              {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {c, 7, 8}}, false},
+		"the first process returns": {[]observation{{a, 1, 2}, {b, 3, 4}, {a, 5, 6}}, true},
+		"the first process returns after two others":      {[]observation{{a, 1, 2}, {b, 3, 4}, {c, 5, 6}, {a, 7, 8}}, true},
+		"two processes whose order is unknown":            {[]observation{{a, 1, 2}, {b, 3, 6}, {a, 5, 7}}, false},
+		"an older program, and then a newer one":          {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {b, 5, 6}}, false},
+		"a process returns after an older program":        {[]observation{{a, 1, 2}, {oldRelease, 3, 4}, {a, 5, 6}}, true},
+		"an older program, a newer one, and an older one": {[]observation{{oldRelease, 1, 2}, {a, 3, 4}, {oldRelease, 5, 6}}, false},
+		"a request that only proves an earlier moment":    {[]observation{{a, 9, 10}, {b, 11, 12}, {a, 10, 13}}, false},
 	} {
 		history, hasReturned := &processHistory{earlier: map[process]bool{}}, false
 		for _, observed := range test.seen {
 			hasReturned = history.recordAlive(observed.process, observed.began, observed.ended)
 		}
-		if hasReturned != test.hasReturned {
-			t.Errorf("%s: has come back: %v", name, hasReturned)
+		if hasReturned != test.want {
+			t.Errorf("%s: got hasReturned=%v", name, hasReturned)
 		}
 	}
 }
@@ -40,7 +41,7 @@ func TestProcessIsReadFromTheProtocolName(t *testing.T) {
 		t.Errorf("the offered protocol is %q", offered)
 	}
 	for text, want := range map[string]process{p.String(): p, "": {}, "h2": {}, "1-": {}, "-1": {}, "1-x": {}, "1-2-3": {}} {
-		if got := readProcess(text); got != want {
+		if got := parseProcess(text); got != want {
 			t.Errorf("%q is read as %v, want %v", text, got, want)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A node with an old program joins a network with a newer protocol. It must stop. Otherwise, the leader would send it
-// the same first commands again and again.
+// A node must stop if it joins a network whose protocol it does not support. Otherwise the leader
+// would resend the same first commands forever.
 func TestNodeStopsIfItsProgramIsTooOld(t *testing.T) {
 	n := newStoppedNode(t)
 	key, now := ed25519.NewKeyFromSeed(make([]byte, 32)), time.Now().UnixMilli()
@@ -28,14 +28,14 @@ func TestNodeStopsIfItsProgramIsTooOld(t *testing.T) {
 	entry := &risk.Entry{At: now, Signed: founding}
 	r := &replication{base: &n.base, store: n.store}
 	if err := r.permitStep(nil, nil, []consensus.Entry{{Index: 1, Term: 1, Kind: consensus.Command, Data: entry.Encode()}}); err == nil {
-		t.Error("the configuration is accepted")
+		t.Error("permitStep accepted the change")
 	}
 	select {
 	case stopErr := <-n.fatal:
 		if !strings.Contains(stopErr.Error(), "install a newer risknet") {
-			t.Errorf("the node stops because of %v", stopErr)
+			t.Errorf("got %v, want advice to upgrade", stopErr)
 		}
 	default:
-		t.Error("the node continues")
+		t.Error("the node did not stop")
 	}
 }

@@ -12,19 +12,20 @@ import (
 )
 
 const (
-	// The velocity counters (numbers and amounts of each subject's recent payments) can use this disk space, in
-	// bytes: velocityBytes, and in addition some bytes for each subject, payment and habit in the settings.
+	// Velocity counters track the number and amount of each subject's recent payments. Their disk
+	// budget is velocityBytes, plus an allowance for each configured subject, payment and habit. A
+	// habit is a subject's usual range of amounts.
 	velocityBytes        = 64 << 20
 	velocityBytesSubject = 4 << 10
 	velocityBytesPayment = 64
 	velocityBytesHabit   = 128
 
-	// Without a setting, the habits (usual amounts of subjects) use at most 1/memoryShare of the node's memory.
+	// By default, habits use at most 1/memoryShare of the node's memory.
 	memoryShare = 8
 )
 
-// openVelocity creates the velocity counters, and opens the directory in which they are saved. If this directory
-// cannot be opened, the counters are only in memory.
+// openVelocity creates the velocity counters and opens their directory on disk. If the directory
+// cannot be opened, the counters are kept in memory only.
 func (n *Node) openVelocity() *check.Dynamics {
 	c := &n.cfg.Dynamics
 	if c.Subjects == 0 {
