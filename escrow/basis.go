@@ -13,12 +13,12 @@ type Listings struct {
 	Now         int64 // Unix milliseconds
 }
 
-// counts reports whether a listing can be a reason for an escrow. It cannot if it must not be used for payments, or
-// if the hub has decided about a complaint that it must not delay any money.
+// counts reports whether a listing can be a reason for an escrow. It cannot if it must not be used for payments, if
+// its reporter only wants to observe, or if the hub has decided about a complaint that it must not delay money.
 func counts(s *risk.Standing) bool {
 	limit := s.Listing.Dispute.AtMost
 	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
-		(limit == 0 || limit >= risk.DelaySettlement)
+		s.Body.Action >= risk.StepUp && (limit == 0 || limit >= risk.DelaySettlement)
 }
 
 // weigh weighs the listings that count, as a check does. If withSuspended is set, it takes suspended listings for
@@ -75,7 +75,7 @@ func (l *Listings) Missing() error {
 			"merchant: the hub has suspended a listing of it; an escrow can start when that listing is in force again")
 	case w.Origins == 0:
 		return bilingual.Errorf("该商户没有风险类型为 09、13 或 14 的有效报送；资金监管需要两个独立来源或有权机关的报送，请核对商户号",
-			"merchant: no report of risk type 09, 13 or 14 is in force about it; an escrow needs two independent origins or an authority, so check the merchant's number")
+			"merchant: no report of risk type 09, 13 or 14 is in force about it that advises a measure; an escrow needs two independent origins or an authority, so check the merchant's number")
 	case w.Origins == 1 && !w.Authority:
 		return bilingual.Errorf("仅有一个来源报送该商户（风险类型 09、13 或 14）；资金监管还需要第二个独立来源或有权机关的报送",
 			"merchant: only one origin reports it with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")

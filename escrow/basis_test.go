@@ -13,7 +13,7 @@ const testNow = 1_800_000_000_000
 
 func report(reporter byte, code uint16, changes ...func(*risk.Standing)) *risk.Standing {
 	s := &risk.Standing{Listing: risk.Listing{Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: testNow - 1000, ChangedAt: testNow - 1000,
-		Item: risk.Item{Kind: risk.KindMerchant, Code: code, Level: 2, Expiry: testNow + 1000, Origin: risk.Origin{Kind: risk.OriginOwn}}}, Body: risk.ListingBody{Tier: 2, Purposes: risk.AllPurposes}}
+		Item: risk.Item{Kind: risk.KindMerchant, Code: code, Level: 2, Expiry: testNow + 1000, Origin: risk.Origin{Kind: risk.OriginOwn}}}, Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}}
 	for _, change := range changes {
 		change(s)
 	}
@@ -43,6 +43,7 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 		"one reporter twice":        {listingsOf(report(1, 9), report(1, 14)), "only one origin"},
 		"a second of another type":  {listingsOf(report(1, 9), report(2, 12)), "only one origin"},
 		"a second for onboarding":   {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
+		"a second that observes":    {listingsOf(report(1, 9), report(2, 9, func(s *risk.Standing) { s.Body.Action = risk.Observe })), "only one origin"},
 		"other types":               {listingsOf(report(1, 12), report(2, 12)), "no report of risk type"},
 		"a suspended second origin": {listingsOf(report(1, 9), report(2, 9, inState(risk.Suspended))), "has suspended"},
 		"a protected merchant":      {protected(listingsOf(report(1, 9), report(2, 9))), "the hub protects it"},

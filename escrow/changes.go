@@ -43,7 +43,7 @@ func (o *Order) admitPayment(e *Event, needed string) (bool, error) {
 	switch {
 	case o.State != needed:
 		return false, o.wrongState()
-	case o.hasHeld:
+	case o.Hold != "":
 		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; move no money before that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
 		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, and not %s; move the open amount", o.Order, o.money(o.Open), o.money(e.Amount))

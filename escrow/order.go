@@ -19,7 +19,6 @@ type Order struct {
 
 	applied    []*Event // the events since the order was added that have moved money
 	events     int
-	hasHeld    bool  // a hold has its money; Hold is also set while a hold is only allowed
 	ownRefunds int64 // sum of the refunds that were recorded in the escrow
 	// holdRefunds is the sum of the holds that were released because of a refund. That is usually a refund that is
 	// also recorded in the escrow, so only the higher of both sums counts.
@@ -157,7 +156,7 @@ func (o *Order) setState() {
 		o.State, o.ToDo = Due, ToDoPayOut
 	}
 	if o.Open == 0 {
-		o.Hold, o.hasHeld = "", false
+		o.Hold = ""
 	}
 	if o.Hold != "" {
 		o.ToDo = ""
@@ -170,7 +169,7 @@ func (o *Order) applyHold(h *apiv1.Hold) {
 	switch {
 	case o.Open == 0:
 	case isHeld, h.ToDo == partner.ToHold: // a request that nobody has allowed delays nothing
-		o.Hold, o.hasHeld = h.Id, o.hasHeld || isHeld
+		o.Hold = h.Id
 	case h.State == partner.Returned:
 		what = HoldReturned
 	case h.State == partner.Released && h.Reason == "refunded":

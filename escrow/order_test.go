@@ -65,7 +65,7 @@ func TestOrderFollowsItsEventsAndHolds(t *testing.T) {
 		"a task does not change":          {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
 		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},
 		"a hold goes first":               {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
-		"an allowed hold delays the task": {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}}, "due 1000+0+0+0", ""},
+		"an allowed hold goes first":      {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
 		"a mere request delays nothing":   {hold(partner.Asked, "", partner.ToLookUp), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"an expired hold delays nothing":  {hold(partner.Expired, "", ""), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"returned under a hold":           {hold(partner.Returned, "", ""), []*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", ""},

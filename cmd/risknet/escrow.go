@@ -91,7 +91,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		fmt.Fprintln(w, "  no orders")
 		return
 	}
-	fmt.Fprintf(w, "  %s: %d kept, %d to pay out or return now\n", countText(int(v.Orders), "order"), v.KeptOrders, v.ToDoOrders)
+	fmt.Fprintf(w, "  %s: %s kept, %s to pay out or return now\n", countText(int(v.Orders), "order"), formatCount(int(v.KeptOrders)), formatCount(int(v.ToDoOrders)))
 	for _, sum := range v.Sums {
 		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
 		fmt.Fprintf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))

@@ -54,7 +54,7 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 	listings := &escrow.Listings{Policy: risk.DefaultPolicy(), Now: now}
 	for i, state := range n.states {
 		if slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == n.epoch }) {
-			listings.All = append(listings.All, &risk.Standing{Body: risk.ListingBody{Tier: 2, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
+			listings.All = append(listings.All, &risk.Standing{Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
 				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: now + 1, Origin: risk.Origin{Kind: risk.OriginOwn}}}})
 		}
 	}
