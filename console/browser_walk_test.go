@@ -49,6 +49,8 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 
 		"holds/{id}": "holds/" + holdID, "holds/{id}/notice": "holds/" + holdID + "/notice", "warnings/{id}": "warnings/" + warningID,
 
+		"escrows/{id}": "escrows/" + escrowID,
+
 		"permits/change": "permits/change?act=grant&product=app&acquirer=0102",
 
 		"about": "about" + subjectQuery,

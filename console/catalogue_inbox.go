@@ -3,6 +3,7 @@ package console
 // inboxInChinese has the texts of the inbox.
 var inboxInChinese = map[string]string{
 	"Inbox":               "待办",
+	"Escrow":              "资金监管",
 	"Month":               "月报",
 	"Month of the report": "报表月份",
 	"To print":            "打印版",

@@ -27,6 +27,7 @@ type fakeNode struct {
 	fakeRiskData
 	fakeHubData
 	fakeAuditData
+	fakeEscrowData
 
 	profile      client.Profile
 	institutions []*apiv1.Institution

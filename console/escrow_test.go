@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -17,8 +18,8 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 	}
 	web := openConsole(t, n, "inbox")
 	for path, texts := range map[string][]string{
-		"inbox?lang=en":    {"Decide about 3 orders in an escrow", "risknet escrow decide 5a", "risknet escrow start", "after a complaint", "risknet escrow rekey 5a"},
-		"inbox?lang=zh-CN": {"3 笔监管订单待决定", "risknet escrow decide 5a", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
+		"inbox?all=no&lang=en":    {"Decide about 3 orders in an escrow", "risknet escrow decide 5a", "risknet escrow start", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
+		"inbox?all=no&lang=zh-CN": {"3 笔监管订单待决定", "risknet escrow decide 5a", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
 	} {
 		page := web.get(200, path)
 		wantTexts(t, page, texts...)
@@ -26,4 +27,46 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 			t.Errorf("%s: %d entries can be closed; the decision must not be among them", path, got)
 		}
 	}
+}
+
+const escrowID = "e74da2302a58f936f1e4b5afb8a99953"
+
+// fakeEscrowData is a running escrow with one kept order, whose decision is due.
+type fakeEscrowData struct{ escrowChanges []*apiv1.ChangeEscrowRequest }
+
+func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, error) {
+	if id != escrowID {
+		return nil, nil
+	}
+	return []*apiv1.Escrow{{Id: id, State: "running", Code: 9, Clause: "<b>9.2</b>", StartedAtMs: 1, DecideByMs: time.Now().UnixMilli(), Orders: 1, KeptOrders: 1,
+		Sums: []*apiv1.EscrowSum{{Currency: "CNY", TakenIn: 360000, Open: 300000, Refunded: 60000}}}}, nil
+}
+
+func (*fakeEscrowData) EscrowOrders(context.Context, *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
+	return []*apiv1.EscrowOrder{{Order: "T-<i>1", PaidBy: "wallet", Amount: 360000, Open: 300000, Currency: "CNY", State: "kept"}}, nil
+}
+
+func (*fakeEscrowData) EscrowNotice(_ context.Context, in *apiv1.GetEscrowNoticeRequest) (string, error) {
+	return "notice in " + in.Language, nil
+}
+
+func (n *fakeEscrowData) ChangeEscrow(_ context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
+	n.escrowChanges = append(n.escrowChanges, in)
+	return &apiv1.Escrow{}, nil
+}
+
+func TestPersonDecidesAboutAnEscrow(t *testing.T) {
+	const page = "escrows/" + escrowID
+	n := busyNode(time.Now())
+	web := openConsole(t, n, page)
+	wantTexts(t, web.get(200, page), "3600.00", "3000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
+	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
+	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "choose one", `value="closed"`)
+	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "give the date")
+	wantTexts(t, web.post(400, page, "decision", "return", "words", "closed", "kept", "2"), "have just changed")
+	web.post(200, page, "decision", "return", "words", "closed", "kept", "1")
+	if len(n.escrowChanges) != 1 || n.escrowChanges[0].Change != "return" || n.escrowChanges[0].Words != "closed" {
+		t.Errorf("the node got %v", n.escrowChanges)
+	}
+	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "纳入监管", "退回付款人", "notice in zh")
 }

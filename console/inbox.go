@@ -169,6 +169,8 @@ func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 // entryURL returns the page on which a person deals with the entry. It is empty if there is none.
 func entryURL(e *apiv1.InboxEntry) string {
 	switch {
+	case e.Escrow != "":
+		return "escrows/" + e.Escrow
 	case e.Partner != "":
 		return partnerLink(e)
 	case e.Complaint != "":

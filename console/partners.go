@@ -49,6 +49,9 @@ func (c *Console) partnerPages() pages {
 		"GET /warnings/{id}":  c.warningPage,
 		"POST /warnings/{id}": c.answerWarning,
 
+		"GET /escrows/{id}":  c.escrowPage,
+		"POST /escrows/{id}": c.decideEscrow,
+
 		"GET /holds/partners":     c.partnersPage,
 		"GET /holds/partners.csv": c.partnersCSV,
 		"POST /holds/partners":    c.setAcceptance,
