@@ -145,6 +145,8 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		return n.replication.clocks.correctedNow()
 	}
 	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, HasLeft: n.institution.hasLeft,
+		Answers: n.features.answers, Tokenize: n.keys.Itself, Complaints: n.store, ReporterID: n.institution.reportingID,
+		Listing: func(id risk.ListingID) (*risk.Standing, error) { return n.store.Reader().ByID(n.store.Version(), id) },
 		Signer: func(origin string) (ledger.Signer, error) {
 			s, err := n.checkpoints.signersFor(origin)
 			if err != nil {

@@ -152,8 +152,11 @@ var permissions = []Permission{
 	// Holds and warnings are between two institutions. Operators may not hold money, because they only
 	// run the machines.
 	{"/risknet.v1.Holds/AskHold", own, own, no, no, no},
+	{"/risknet.v1.Holds/AskHolds", own, own, no, no, no},
 	{"/risknet.v1.Holds/ChangeHold", own, own, no, no, no},
 	{"/risknet.v1.Holds/AnswerHold", own, own, no, no, no},
+	{"/risknet.v1.Holds/AnswerHoldGroup", own, own, no, no, no},
+	{"/risknet.v1.Holds/WithdrawConcededHolds", own, own, no, no, no},
 	{"/risknet.v1.Holds/ListHolds", own, own, no, own, no},
 	{"/risknet.v1.Holds/WatchHolds", own, own, no, own, no},
 	{"/risknet.v1.Holds/GetHoldNotice", own, own, no, own, no},

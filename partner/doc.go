@@ -48,7 +48,7 @@ const (
 	Held     = "held"     // holder: the money is held
 	Refused  = "refused"  // holder: the money is not held, or a later end is refused
 	Released = "released" // holder: the merchant gets the money
-	Returned = "returned" // holder: the payer gets the money back
+	Returned = "returned" // holder: the payer gets the money back, also after the end
 )
 
 // Messages about a warning.

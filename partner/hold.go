@@ -21,6 +21,7 @@ type Holding struct {
 	refusedTerms       terms  // terms of the later end that was refused last
 	latestEnd          int64  // latest end that the holder may still choose
 	hoursWithoutPerson uint32 // longest hold without a person, in hours; 0 means any
+	orderAmount        int64  // whole amount of the order; 0 until money is held
 	isAllowedAgain     bool   // a person has allowed the hold after a refusal
 }
 
@@ -42,6 +43,7 @@ func HoldOf(list []Message, now int64) *Holding {
 	h.Id, h.State, h.Order, h.Amount, h.Currency = request.About, Asked, request.Orders[0], request.Amount, request.Currency
 	h.Code, h.Words, h.Hours, h.Reference, h.WantedUntilMs = request.Code, request.Words, request.Hours, request.Reference, request.UntilMs
 	h.AskedAtMs, h.AnswerByMs = request.AtMs, request.AtMs+AnswerWithin.Milliseconds()
+	h.MerchantTokens, h.Group = request.MerchantTokens, GroupOf(request.PartnerMessage)
 	for _, m := range list[1:] {
 		_ = h.Apply(m.PartnerMessage) // ignores messages that break the rules
 	}
@@ -319,7 +321,7 @@ func (h *Holding) recordHeld(m *apiv1.PartnerMessage) error {
 		h.Longer, h.latestEnd = Granted, latest
 	}
 	h.State, h.Held, h.HeldUntilMs, h.AnswerWords, h.Reason, h.isAllowedAgain, h.EndedAtMs = Held, m.Amount, m.UntilMs, m.Words, "", false, 0
-	if m.Amount < h.Amount {
+	if h.orderAmount = m.OrderAmount; m.Amount < h.Amount {
 		h.State = PartlyHeld
 	}
 	return nil
@@ -354,7 +356,13 @@ func (h *Holding) recordRefused(m *apiv1.PartnerMessage) error {
 }
 
 func (h *Holding) recordEnd(m *apiv1.PartnerMessage) error {
-	if !h.isHeld() {
+	switch {
+	case m.What == Returned && m.Late && WentToMerchant(&h.Hold):
+		h.recordLateReturn(m)
+		return nil
+	case m.What == Returned && h.State == Released && IsPaidBack(&h.Hold):
+		return errRefunded
+	case !h.isHeld():
 		return h.wrongState(m.From)
 	}
 	if m.What == Released && !slices.Contains(Releases, m.Reason) {

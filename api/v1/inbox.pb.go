@@ -157,6 +157,9 @@ type InboxEntry struct {
 	// hold_asked and hold_longer: a person has to decide. hold_allowed: the money is to be held. hold_withdrawn: the money can be released.
 	// hold_answered, hold_lapsed and hold_ended: one that the institution has asked for. holds_not_theirs: a partner asks
 	// for holds on orders that its customers did not pay. warning_received, warning_answered.
+	// hold_ending: a hold ends at due_ms. After the end of a complaint about a merchant, holds_conceded: the node has withdrawn
+	// holds; holds_kept: they stay for police or a court; holds_unmatched: their merchant is not known; holds_doubted: the
+	// listing was another institution's, or has lapsed.
 	// payments_stopped: more than usual. listings_doubted: the new ones of a reporter stop unusually many payments somewhere.
 	// exceptions_unneeded: exceptions of the institution let somebody pass whose listing was taken back since.
 	// payments_can_go_on: rules had held or refused payments, and nothing stops them since the rules have changed.
@@ -258,7 +261,11 @@ type InboxEntry struct {
 	Settlement        string `protobuf:"bytes,55,opt,name=settlement,proto3" json:"settlement,omitempty"`
 	SettlementUntilMs int64  `protobuf:"varint,56,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
 	// Of entries about an escrow: its id. Their count is a number of orders.
-	Escrow        string `protobuf:"bytes,60,opt,name=escrow,proto3" json:"escrow,omitempty"`
+	Escrow string `protobuf:"bytes,60,opt,name=escrow,proto3" json:"escrow,omitempty"`
+	// In the place of hold and order, if the entry is about a group of holds: its id, and the number of all its orders.
+	// Count and amount are then the number and the sum of the orders that the entry is about.
+	Group         string `protobuf:"bytes,70,opt,name=group,proto3" json:"group,omitempty"`
+	GroupSize     uint32 `protobuf:"varint,71,opt,name=group_size,json=groupSize,proto3" json:"group_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -650,6 +657,20 @@ func (x *InboxEntry) GetEscrow() string {
 	return ""
 }
 
+func (x *InboxEntry) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *InboxEntry) GetGroupSize() uint32 {
+	if x != nil {
+		return x.GroupSize
+	}
+	return 0
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -946,8 +967,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xf8\n" +
-	"\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xad\v\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1005,7 +1025,10 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"settlement\x187 \x01(\tR\n" +
 	"settlement\x12.\n" +
 	"\x13settlement_until_ms\x188 \x01(\x03R\x11settlementUntilMs\x12\x16\n" +
-	"\x06escrow\x18< \x01(\tR\x06escrow\"\x93\x01\n" +
+	"\x06escrow\x18< \x01(\tR\x06escrow\x12\x14\n" +
+	"\x05group\x18F \x01(\tR\x05group\x12\x1d\n" +
+	"\n" +
+	"group_size\x18G \x01(\rR\tgroupSize\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +

@@ -78,8 +78,16 @@ type Hold struct {
 	Said uint32 `protobuf:"varint,27,opt,name=said,proto3" json:"said,omitempty"`
 	// Waits in Chinese.
 	WaitsInChinese string `protobuf:"bytes,28,opt,name=waits_in_chinese,json=waitsInChinese,proto3" json:"waits_in_chinese,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The tokens of the order's merchant as the asker has named it, the newest epoch first. Empty if it is not known.
+	MerchantTokens []*AskedToken `protobuf:"bytes,29,rep,name=merchant_tokens,json=merchantTokens,proto3" json:"merchant_tokens,omitempty"`
+	// 32 hex digits, if the hold was asked for together with other orders of the merchant.
+	Group string `protobuf:"bytes,30,opt,name=group,proto3" json:"group,omitempty"`
+	// If the money went back to the payer after the end of the hold: when that was recorded, and how the hold had
+	// ended, expired or released. The state is then returned, and ended_at_ms is still the end of the hold.
+	ReturnedAtMs  int64  `protobuf:"varint,31,opt,name=returned_at_ms,json=returnedAtMs,proto3" json:"returned_at_ms,omitempty"`
+	EndedAs       string `protobuf:"bytes,32,opt,name=ended_as,json=endedAs,proto3" json:"ended_as,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hold) Reset() {
@@ -308,6 +316,34 @@ func (x *Hold) GetWaitsInChinese() string {
 	return ""
 }
 
+func (x *Hold) GetMerchantTokens() []*AskedToken {
+	if x != nil {
+		return x.MerchantTokens
+	}
+	return nil
+}
+
+func (x *Hold) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Hold) GetReturnedAtMs() int64 {
+	if x != nil {
+		return x.ReturnedAtMs
+	}
+	return 0
+}
+
+func (x *Hold) GetEndedAs() string {
+	if x != nil {
+		return x.EndedAs
+	}
+	return ""
+}
+
 type AskHoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The institution that has the money.
@@ -322,10 +358,14 @@ type AskHoldRequest struct {
 	// At most 72, which is also what zero means.
 	Hours uint32 `protobuf:"varint,7,opt,name=hours,proto3" json:"hours,omitempty"`
 	// For longer: the reference of police or a court, and the date that it names.
-	Reference     string `protobuf:"bytes,8,opt,name=reference,proto3" json:"reference,omitempty"`
-	UntilMs       int64  `protobuf:"varint,9,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reference string `protobuf:"bytes,8,opt,name=reference,proto3" json:"reference,omitempty"`
+	UntilMs   int64  `protobuf:"varint,9,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	// The order's merchant: its identifier as in a check, or its tokens. The identifier is neither stored nor sent to
+	// the partner. Without both, the node looks for the merchant in the institution's stored answers about the order.
+	Merchant       string        `protobuf:"bytes,10,opt,name=merchant,proto3" json:"merchant,omitempty"`
+	MerchantTokens []*AskedToken `protobuf:"bytes,11,rep,name=merchant_tokens,json=merchantTokens,proto3" json:"merchant_tokens,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AskHoldRequest) Reset() {
@@ -421,6 +461,352 @@ func (x *AskHoldRequest) GetUntilMs() int64 {
 	return 0
 }
 
+func (x *AskHoldRequest) GetMerchant() string {
+	if x != nil {
+		return x.Merchant
+	}
+	return ""
+}
+
+func (x *AskHoldRequest) GetMerchantTokens() []*AskedToken {
+	if x != nil {
+		return x.MerchantTokens
+	}
+	return nil
+}
+
+// AskHoldsRequest has at most 2,000 requests, each about another order.
+type AskHoldsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Holds         []*AskHoldRequest      `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskHoldsRequest) Reset() {
+	*x = AskHoldsRequest{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskHoldsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskHoldsRequest) ProtoMessage() {}
+
+func (x *AskHoldsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskHoldsRequest.ProtoReflect.Descriptor instead.
+func (*AskHoldsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AskHoldsRequest) GetHolds() []*AskHoldRequest {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+// AskHoldsResponse has one hold for each request, in order.
+type AskHoldsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Holds         []*Hold                `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskHoldsResponse) Reset() {
+	*x = AskHoldsResponse{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskHoldsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskHoldsResponse) ProtoMessage() {}
+
+func (x *AskHoldsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskHoldsResponse.ProtoReflect.Descriptor instead.
+func (*AskHoldsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *AskHoldsResponse) GetHolds() []*Hold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+type AnswerHoldGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// See Hold.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// allow or refused.
+	Answer string `protobuf:"bytes,2,opt,name=answer,proto3" json:"answer,omitempty"`
+	// With refused; see Hold.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// At most 500 bytes. Numbers of persons in them are masked.
+	Words string `protobuf:"bytes,4,opt,name=words,proto3" json:"words,omitempty"`
+	// Only if the answer is for so many orders with this sum, which the person has seen. Zero: in any case.
+	Count         uint32 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	Amount        int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerHoldGroupRequest) Reset() {
+	*x = AnswerHoldGroupRequest{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerHoldGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerHoldGroupRequest) ProtoMessage() {}
+
+func (x *AnswerHoldGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerHoldGroupRequest.ProtoReflect.Descriptor instead.
+func (*AnswerHoldGroupRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AnswerHoldGroupRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *AnswerHoldGroupRequest) GetAnswer() string {
+	if x != nil {
+		return x.Answer
+	}
+	return ""
+}
+
+func (x *AnswerHoldGroupRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AnswerHoldGroupRequest) GetWords() string {
+	if x != nil {
+		return x.Words
+	}
+	return ""
+}
+
+func (x *AnswerHoldGroupRequest) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *AnswerHoldGroupRequest) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+// AnswerHoldGroupResponse has the holds that got the answer.
+type AnswerHoldGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Holds         []*Hold                `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerHoldGroupResponse) Reset() {
+	*x = AnswerHoldGroupResponse{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerHoldGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerHoldGroupResponse) ProtoMessage() {}
+
+func (x *AnswerHoldGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerHoldGroupResponse.ProtoReflect.Descriptor instead.
+func (*AnswerHoldGroupResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *AnswerHoldGroupResponse) GetHolds() []*Hold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+type WithdrawConcededHoldsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Complaint     string                 `protobuf:"bytes,1,opt,name=complaint,proto3" json:"complaint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawConcededHoldsRequest) Reset() {
+	*x = WithdrawConcededHoldsRequest{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawConcededHoldsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawConcededHoldsRequest) ProtoMessage() {}
+
+func (x *WithdrawConcededHoldsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawConcededHoldsRequest.ProtoReflect.Descriptor instead.
+func (*WithdrawConcededHoldsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *WithdrawConcededHoldsRequest) GetComplaint() string {
+	if x != nil {
+		return x.Complaint
+	}
+	return ""
+}
+
+// WithdrawConcededHoldsResponse is empty unless the institution has lost the complaint as its reporter.
+type WithdrawConcededHoldsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The holds on the merchant's orders with the risk type of the listing.
+	Withdrawn []*Hold `protobuf:"bytes,1,rep,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// Such holds that stay, because they have a reference of police or a court.
+	Kept []*Hold `protobuf:"bytes,2,rep,name=kept,proto3" json:"kept,omitempty"`
+	// Holds with that risk type that stay, because their merchant is not known.
+	Unmatched     []*Hold `protobuf:"bytes,3,rep,name=unmatched,proto3" json:"unmatched,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawConcededHoldsResponse) Reset() {
+	*x = WithdrawConcededHoldsResponse{}
+	mi := &file_risknet_v1_partners_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawConcededHoldsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawConcededHoldsResponse) ProtoMessage() {}
+
+func (x *WithdrawConcededHoldsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_partners_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawConcededHoldsResponse.ProtoReflect.Descriptor instead.
+func (*WithdrawConcededHoldsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *WithdrawConcededHoldsResponse) GetWithdrawn() []*Hold {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return nil
+}
+
+func (x *WithdrawConcededHoldsResponse) GetKept() []*Hold {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+func (x *WithdrawConcededHoldsResponse) GetUnmatched() []*Hold {
+	if x != nil {
+		return x.Unmatched
+	}
+	return nil
+}
+
 type ChangeHoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -435,7 +821,7 @@ type ChangeHoldRequest struct {
 
 func (x *ChangeHoldRequest) Reset() {
 	*x = ChangeHoldRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[2]
+	mi := &file_risknet_v1_partners_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +833,7 @@ func (x *ChangeHoldRequest) String() string {
 func (*ChangeHoldRequest) ProtoMessage() {}
 
 func (x *ChangeHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[2]
+	mi := &file_risknet_v1_partners_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +846,7 @@ func (x *ChangeHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeHoldRequest.ProtoReflect.Descriptor instead.
 func (*ChangeHoldRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChangeHoldRequest) GetId() string {
@@ -517,7 +903,7 @@ type AnswerHoldRequest struct {
 
 func (x *AnswerHoldRequest) Reset() {
 	*x = AnswerHoldRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[3]
+	mi := &file_risknet_v1_partners_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +915,7 @@ func (x *AnswerHoldRequest) String() string {
 func (*AnswerHoldRequest) ProtoMessage() {}
 
 func (x *AnswerHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[3]
+	mi := &file_risknet_v1_partners_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +928,7 @@ func (x *AnswerHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerHoldRequest.ProtoReflect.Descriptor instead.
 func (*AnswerHoldRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AnswerHoldRequest) GetId() string {
@@ -626,14 +1012,18 @@ type ListHoldsRequest struct {
 	// ListHolds waits so long for a change if there is none yet, at most 30 s.
 	WaitMs uint32 `protobuf:"varint,9,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// Those that have changed last come first, and older ones follow behind the cursor. Nobody waits then.
-	NewestFirst   bool `protobuf:"varint,10,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	NewestFirst bool `protobuf:"varint,10,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	// Only the holds of this group.
+	Group string `protobuf:"bytes,11,opt,name=group,proto3" json:"group,omitempty"`
+	// Only the holds that the end of this complaint concerns, as its entries in the inbox count them.
+	Complaint     string `protobuf:"bytes,12,opt,name=complaint,proto3" json:"complaint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[4]
+	mi := &file_risknet_v1_partners_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +1035,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[4]
+	mi := &file_risknet_v1_partners_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +1048,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListHoldsRequest) GetAfter() uint64 {
@@ -731,6 +1121,20 @@ func (x *ListHoldsRequest) GetNewestFirst() bool {
 	return false
 }
 
+func (x *ListHoldsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ListHoldsRequest) GetComplaint() string {
+	if x != nil {
+		return x.Complaint
+	}
+	return ""
+}
+
 type ListHoldsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Holds []*Hold                `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
@@ -742,7 +1146,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[5]
+	mi := &file_risknet_v1_partners_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +1158,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[5]
+	mi := &file_risknet_v1_partners_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +1171,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*Hold {
@@ -797,7 +1201,7 @@ type GetHoldNoticeRequest struct {
 
 func (x *GetHoldNoticeRequest) Reset() {
 	*x = GetHoldNoticeRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[6]
+	mi := &file_risknet_v1_partners_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +1213,7 @@ func (x *GetHoldNoticeRequest) String() string {
 func (*GetHoldNoticeRequest) ProtoMessage() {}
 
 func (x *GetHoldNoticeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[6]
+	mi := &file_risknet_v1_partners_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +1226,7 @@ func (x *GetHoldNoticeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldNoticeRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldNoticeRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetHoldNoticeRequest) GetId() string {
@@ -855,7 +1259,7 @@ type HoldNotice struct {
 
 func (x *HoldNotice) Reset() {
 	*x = HoldNotice{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[7]
+	mi := &file_risknet_v1_partners_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -867,7 +1271,7 @@ func (x *HoldNotice) String() string {
 func (*HoldNotice) ProtoMessage() {}
 
 func (x *HoldNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[7]
+	mi := &file_risknet_v1_partners_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -880,7 +1284,7 @@ func (x *HoldNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldNotice.ProtoReflect.Descriptor instead.
 func (*HoldNotice) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HoldNotice) GetText() string {
@@ -921,7 +1325,7 @@ type OrderWarning struct {
 
 func (x *OrderWarning) Reset() {
 	*x = OrderWarning{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[8]
+	mi := &file_risknet_v1_partners_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1337,7 @@ func (x *OrderWarning) String() string {
 func (*OrderWarning) ProtoMessage() {}
 
 func (x *OrderWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[8]
+	mi := &file_risknet_v1_partners_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1350,7 @@ func (x *OrderWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderWarning.ProtoReflect.Descriptor instead.
 func (*OrderWarning) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OrderWarning) GetId() string {
@@ -1068,7 +1472,7 @@ type SendWarningRequest struct {
 
 func (x *SendWarningRequest) Reset() {
 	*x = SendWarningRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[9]
+	mi := &file_risknet_v1_partners_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1484,7 @@ func (x *SendWarningRequest) String() string {
 func (*SendWarningRequest) ProtoMessage() {}
 
 func (x *SendWarningRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[9]
+	mi := &file_risknet_v1_partners_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1497,7 @@ func (x *SendWarningRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendWarningRequest.ProtoReflect.Descriptor instead.
 func (*SendWarningRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SendWarningRequest) GetPartner() string {
@@ -1138,7 +1542,7 @@ type AnswerWarningRequest struct {
 
 func (x *AnswerWarningRequest) Reset() {
 	*x = AnswerWarningRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[10]
+	mi := &file_risknet_v1_partners_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1150,7 +1554,7 @@ func (x *AnswerWarningRequest) String() string {
 func (*AnswerWarningRequest) ProtoMessage() {}
 
 func (x *AnswerWarningRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[10]
+	mi := &file_risknet_v1_partners_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1163,7 +1567,7 @@ func (x *AnswerWarningRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerWarningRequest.ProtoReflect.Descriptor instead.
 func (*AnswerWarningRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AnswerWarningRequest) GetId() string {
@@ -1211,7 +1615,7 @@ type ListWarningsRequest struct {
 
 func (x *ListWarningsRequest) Reset() {
 	*x = ListWarningsRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[11]
+	mi := &file_risknet_v1_partners_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1627,7 @@ func (x *ListWarningsRequest) String() string {
 func (*ListWarningsRequest) ProtoMessage() {}
 
 func (x *ListWarningsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[11]
+	mi := &file_risknet_v1_partners_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1640,7 @@ func (x *ListWarningsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWarningsRequest.ProtoReflect.Descriptor instead.
 func (*ListWarningsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListWarningsRequest) GetAfter() uint64 {
@@ -1305,7 +1709,7 @@ type ListWarningsResponse struct {
 
 func (x *ListWarningsResponse) Reset() {
 	*x = ListWarningsResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[12]
+	mi := &file_risknet_v1_partners_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1721,7 @@ func (x *ListWarningsResponse) String() string {
 func (*ListWarningsResponse) ProtoMessage() {}
 
 func (x *ListWarningsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[12]
+	mi := &file_risknet_v1_partners_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1734,7 @@ func (x *ListWarningsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWarningsResponse.ProtoReflect.Descriptor instead.
 func (*ListWarningsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListWarningsResponse) GetWarnings() []*OrderWarning {
@@ -1355,7 +1759,7 @@ type ListPartnersRequest struct {
 
 func (x *ListPartnersRequest) Reset() {
 	*x = ListPartnersRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[13]
+	mi := &file_risknet_v1_partners_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1771,7 @@ func (x *ListPartnersRequest) String() string {
 func (*ListPartnersRequest) ProtoMessage() {}
 
 func (x *ListPartnersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[13]
+	mi := &file_risknet_v1_partners_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1784,7 @@ func (x *ListPartnersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartnersRequest.ProtoReflect.Descriptor instead.
 func (*ListPartnersRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{19}
 }
 
 type ListPartnersResponse struct {
@@ -1392,7 +1796,7 @@ type ListPartnersResponse struct {
 
 func (x *ListPartnersResponse) Reset() {
 	*x = ListPartnersResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[14]
+	mi := &file_risknet_v1_partners_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1808,7 @@ func (x *ListPartnersResponse) String() string {
 func (*ListPartnersResponse) ProtoMessage() {}
 
 func (x *ListPartnersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[14]
+	mi := &file_risknet_v1_partners_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1821,7 @@ func (x *ListPartnersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartnersResponse.ProtoReflect.Descriptor instead.
 func (*ListPartnersResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListPartnersResponse) GetPartners() []*Partner {
@@ -1443,7 +1847,7 @@ type Partner struct {
 
 func (x *Partner) Reset() {
 	*x = Partner{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[15]
+	mi := &file_risknet_v1_partners_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1859,7 @@ func (x *Partner) String() string {
 func (*Partner) ProtoMessage() {}
 
 func (x *Partner) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[15]
+	mi := &file_risknet_v1_partners_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1872,7 @@ func (x *Partner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partner.ProtoReflect.Descriptor instead.
 func (*Partner) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Partner) GetInstitution() string {
@@ -1535,7 +1939,7 @@ type PartnerRecord struct {
 
 func (x *PartnerRecord) Reset() {
 	*x = PartnerRecord{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[16]
+	mi := &file_risknet_v1_partners_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1951,7 @@ func (x *PartnerRecord) String() string {
 func (*PartnerRecord) ProtoMessage() {}
 
 func (x *PartnerRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[16]
+	mi := &file_risknet_v1_partners_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1964,7 @@ func (x *PartnerRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerRecord.ProtoReflect.Descriptor instead.
 func (*PartnerRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{16}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PartnerRecord) GetHolds() uint32 {
@@ -1663,7 +2067,7 @@ type Acceptance struct {
 
 func (x *Acceptance) Reset() {
 	*x = Acceptance{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[17]
+	mi := &file_risknet_v1_partners_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +2079,7 @@ func (x *Acceptance) String() string {
 func (*Acceptance) ProtoMessage() {}
 
 func (x *Acceptance) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[17]
+	mi := &file_risknet_v1_partners_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +2092,7 @@ func (x *Acceptance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acceptance.ProtoReflect.Descriptor instead.
 func (*Acceptance) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{17}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Acceptance) GetCurrency() string {
@@ -1738,7 +2142,7 @@ type SetAcceptanceRequest struct {
 
 func (x *SetAcceptanceRequest) Reset() {
 	*x = SetAcceptanceRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[18]
+	mi := &file_risknet_v1_partners_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +2154,7 @@ func (x *SetAcceptanceRequest) String() string {
 func (*SetAcceptanceRequest) ProtoMessage() {}
 
 func (x *SetAcceptanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[18]
+	mi := &file_risknet_v1_partners_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +2167,7 @@ func (x *SetAcceptanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAcceptanceRequest.ProtoReflect.Descriptor instead.
 func (*SetAcceptanceRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{18}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetAcceptanceRequest) GetPartner() string {
@@ -1816,17 +2220,23 @@ type PartnerMessage struct {
 	UntilMs   int64    `protobuf:"varint,13,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
 	Reason    string   `protobuf:"bytes,14,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Of an acceptance: the partner. Of what an institution says to itself: who has said it.
-	Partner       string `protobuf:"bytes,15,opt,name=partner,proto3" json:"partner,omitempty"`
-	By            string `protobuf:"bytes,16,opt,name=by,proto3" json:"by,omitempty"`
-	PaidBy        string `protobuf:"bytes,17,opt,name=paid_by,json=paidBy,proto3" json:"paid_by,omitempty"`
-	OrderAmount   int64  `protobuf:"varint,18,opt,name=order_amount,json=orderAmount,proto3" json:"order_amount,omitempty"`
+	Partner     string `protobuf:"bytes,15,opt,name=partner,proto3" json:"partner,omitempty"`
+	By          string `protobuf:"bytes,16,opt,name=by,proto3" json:"by,omitempty"`
+	PaidBy      string `protobuf:"bytes,17,opt,name=paid_by,json=paidBy,proto3" json:"paid_by,omitempty"`
+	OrderAmount int64  `protobuf:"varint,18,opt,name=order_amount,json=orderAmount,proto3" json:"order_amount,omitempty"`
+	// Of ask: the merchant, and 32 random hex digits that the requests of a group share. Older nodes keep both
+	// fields in the signed bytes, and ignore them.
+	MerchantTokens []*AskedToken `protobuf:"bytes,19,rep,name=merchant_tokens,json=merchantTokens,proto3" json:"merchant_tokens,omitempty"`
+	Group          string        `protobuf:"bytes,20,opt,name=group,proto3" json:"group,omitempty"`
+	// Of returned: the hold had ended before. Older nodes keep the message, and still show that end.
+	Late          bool `protobuf:"varint,21,opt,name=late,proto3" json:"late,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartnerMessage) Reset() {
 	*x = PartnerMessage{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[19]
+	mi := &file_risknet_v1_partners_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +2248,7 @@ func (x *PartnerMessage) String() string {
 func (*PartnerMessage) ProtoMessage() {}
 
 func (x *PartnerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[19]
+	mi := &file_risknet_v1_partners_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +2261,7 @@ func (x *PartnerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerMessage.ProtoReflect.Descriptor instead.
 func (*PartnerMessage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{19}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PartnerMessage) GetAbout() string {
@@ -1980,6 +2390,27 @@ func (x *PartnerMessage) GetOrderAmount() int64 {
 	return 0
 }
 
+func (x *PartnerMessage) GetMerchantTokens() []*AskedToken {
+	if x != nil {
+		return x.MerchantTokens
+	}
+	return nil
+}
+
+func (x *PartnerMessage) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *PartnerMessage) GetLate() bool {
+	if x != nil {
+		return x.Late
+	}
+	return false
+}
+
 // SignedMessage is a message as it travels and is kept.
 type SignedMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1995,7 +2426,7 @@ type SignedMessage struct {
 
 func (x *SignedMessage) Reset() {
 	*x = SignedMessage{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[20]
+	mi := &file_risknet_v1_partners_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2438,7 @@ func (x *SignedMessage) String() string {
 func (*SignedMessage) ProtoMessage() {}
 
 func (x *SignedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[20]
+	mi := &file_risknet_v1_partners_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2451,7 @@ func (x *SignedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedMessage.ProtoReflect.Descriptor instead.
 func (*SignedMessage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{20}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignedMessage) GetMessage() []byte {
@@ -2059,7 +2490,7 @@ type MessageReceipt struct {
 
 func (x *MessageReceipt) Reset() {
 	*x = MessageReceipt{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[21]
+	mi := &file_risknet_v1_partners_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2071,7 +2502,7 @@ func (x *MessageReceipt) String() string {
 func (*MessageReceipt) ProtoMessage() {}
 
 func (x *MessageReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[21]
+	mi := &file_risknet_v1_partners_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2515,7 @@ func (x *MessageReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageReceipt.ProtoReflect.Descriptor instead.
 func (*MessageReceipt) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MessageReceipt) GetHash() []byte {
@@ -2127,7 +2558,7 @@ type KeptMessage struct {
 
 func (x *KeptMessage) Reset() {
 	*x = KeptMessage{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[22]
+	mi := &file_risknet_v1_partners_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2570,7 @@ func (x *KeptMessage) String() string {
 func (*KeptMessage) ProtoMessage() {}
 
 func (x *KeptMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[22]
+	mi := &file_risknet_v1_partners_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2583,7 @@ func (x *KeptMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptMessage.ProtoReflect.Descriptor instead.
 func (*KeptMessage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *KeptMessage) GetSigned() *SignedMessage {
@@ -2181,7 +2612,7 @@ type ListMessagesRequest struct {
 
 func (x *ListMessagesRequest) Reset() {
 	*x = ListMessagesRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[23]
+	mi := &file_risknet_v1_partners_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2624,7 @@ func (x *ListMessagesRequest) String() string {
 func (*ListMessagesRequest) ProtoMessage() {}
 
 func (x *ListMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[23]
+	mi := &file_risknet_v1_partners_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2637,7 @@ func (x *ListMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMessagesRequest.ProtoReflect.Descriptor instead.
 func (*ListMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListMessagesRequest) GetAfter() uint64 {
@@ -2234,7 +2665,7 @@ type ListMessagesResponse struct {
 
 func (x *ListMessagesResponse) Reset() {
 	*x = ListMessagesResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[24]
+	mi := &file_risknet_v1_partners_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2677,7 @@ func (x *ListMessagesResponse) String() string {
 func (*ListMessagesResponse) ProtoMessage() {}
 
 func (x *ListMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[24]
+	mi := &file_risknet_v1_partners_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2690,7 @@ func (x *ListMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMessagesResponse.ProtoReflect.Descriptor instead.
 func (*ListMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListMessagesResponse) GetMessages() []*KeptMessage {
@@ -2286,7 +2717,7 @@ type DeliverMessagesRequest struct {
 
 func (x *DeliverMessagesRequest) Reset() {
 	*x = DeliverMessagesRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[25]
+	mi := &file_risknet_v1_partners_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2729,7 @@ func (x *DeliverMessagesRequest) String() string {
 func (*DeliverMessagesRequest) ProtoMessage() {}
 
 func (x *DeliverMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[25]
+	mi := &file_risknet_v1_partners_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2742,7 @@ func (x *DeliverMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverMessagesRequest.ProtoReflect.Descriptor instead.
 func (*DeliverMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeliverMessagesRequest) GetMessages() []*SignedMessage {
@@ -2331,7 +2762,7 @@ type DeliverMessagesResponse struct {
 
 func (x *DeliverMessagesResponse) Reset() {
 	*x = DeliverMessagesResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[26]
+	mi := &file_risknet_v1_partners_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2343,7 +2774,7 @@ func (x *DeliverMessagesResponse) String() string {
 func (*DeliverMessagesResponse) ProtoMessage() {}
 
 func (x *DeliverMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[26]
+	mi := &file_risknet_v1_partners_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,7 +2787,7 @@ func (x *DeliverMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverMessagesResponse.ProtoReflect.Descriptor instead.
 func (*DeliverMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeliverMessagesResponse) GetResults() []*DeliveredMessage {
@@ -2379,7 +2810,7 @@ type DeliveredMessage struct {
 
 func (x *DeliveredMessage) Reset() {
 	*x = DeliveredMessage{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[27]
+	mi := &file_risknet_v1_partners_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2822,7 @@ func (x *DeliveredMessage) String() string {
 func (*DeliveredMessage) ProtoMessage() {}
 
 func (x *DeliveredMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[27]
+	mi := &file_risknet_v1_partners_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2835,7 @@ func (x *DeliveredMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveredMessage.ProtoReflect.Descriptor instead.
 func (*DeliveredMessage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{27}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeliveredMessage) GetReceipt() *MessageReceipt {
@@ -2437,7 +2868,7 @@ type CopyMessagesRequest struct {
 
 func (x *CopyMessagesRequest) Reset() {
 	*x = CopyMessagesRequest{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[28]
+	mi := &file_risknet_v1_partners_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2880,7 @@ func (x *CopyMessagesRequest) String() string {
 func (*CopyMessagesRequest) ProtoMessage() {}
 
 func (x *CopyMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[28]
+	mi := &file_risknet_v1_partners_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2893,7 @@ func (x *CopyMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyMessagesRequest.ProtoReflect.Descriptor instead.
 func (*CopyMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{28}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CopyMessagesRequest) GetAfter() uint64 {
@@ -2484,7 +2915,7 @@ type CopyMessagesResponse struct {
 
 func (x *CopyMessagesResponse) Reset() {
 	*x = CopyMessagesResponse{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[29]
+	mi := &file_risknet_v1_partners_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2927,7 @@ func (x *CopyMessagesResponse) String() string {
 func (*CopyMessagesResponse) ProtoMessage() {}
 
 func (x *CopyMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[29]
+	mi := &file_risknet_v1_partners_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2940,7 @@ func (x *CopyMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyMessagesResponse.ProtoReflect.Descriptor instead.
 func (*CopyMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{29}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CopyMessagesResponse) GetMessages() []*KeptMessage {
@@ -2548,7 +2979,7 @@ type MessageRecord struct {
 
 func (x *MessageRecord) Reset() {
 	*x = MessageRecord{}
-	mi := &file_risknet_v1_partners_proto_msgTypes[30]
+	mi := &file_risknet_v1_partners_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2560,7 +2991,7 @@ func (x *MessageRecord) String() string {
 func (*MessageRecord) ProtoMessage() {}
 
 func (x *MessageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_partners_proto_msgTypes[30]
+	mi := &file_risknet_v1_partners_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2573,7 +3004,7 @@ func (x *MessageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRecord.ProtoReflect.Descriptor instead.
 func (*MessageRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{30}
+	return file_risknet_v1_partners_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MessageRecord) GetCursor() uint64 {
@@ -2609,7 +3040,7 @@ var File_risknet_v1_partners_proto protoreflect.FileDescriptor
 const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\n" +
 	"\x19risknet/v1/partners.proto\x12\n" +
-	"risknet.v1\"\xfb\x05\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x93\a\n" +
 	"\x04Hold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\x04R\x06cursor\x12\x18\n" +
@@ -2641,7 +3072,11 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x05waits\x18\x19 \x01(\tR\x05waits\x12\x16\n" +
 	"\x06longer\x18\x1a \x01(\tR\x06longer\x12\x12\n" +
 	"\x04said\x18\x1b \x01(\rR\x04said\x12(\n" +
-	"\x10waits_in_chinese\x18\x1c \x01(\tR\x0ewaitsInChinese\"\xed\x01\n" +
+	"\x10waits_in_chinese\x18\x1c \x01(\tR\x0ewaitsInChinese\x12?\n" +
+	"\x0fmerchant_tokens\x18\x1d \x03(\v2\x16.risknet.v1.AskedTokenR\x0emerchantTokens\x12\x14\n" +
+	"\x05group\x18\x1e \x01(\tR\x05group\x12$\n" +
+	"\x0ereturned_at_ms\x18\x1f \x01(\x03R\freturnedAtMs\x12\x19\n" +
+	"\bended_as\x18  \x01(\tR\aendedAs\"\xca\x02\n" +
 	"\x0eAskHoldRequest\x12\x18\n" +
 	"\apartner\x18\x01 \x01(\tR\apartner\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\tR\x05order\x12\x16\n" +
@@ -2651,7 +3086,29 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x05words\x18\x06 \x01(\tR\x05words\x12\x14\n" +
 	"\x05hours\x18\a \x01(\rR\x05hours\x12\x1c\n" +
 	"\treference\x18\b \x01(\tR\treference\x12\x19\n" +
-	"\buntil_ms\x18\t \x01(\x03R\auntilMs\"t\n" +
+	"\buntil_ms\x18\t \x01(\x03R\auntilMs\x12\x1a\n" +
+	"\bmerchant\x18\n" +
+	" \x01(\tR\bmerchant\x12?\n" +
+	"\x0fmerchant_tokens\x18\v \x03(\v2\x16.risknet.v1.AskedTokenR\x0emerchantTokens\"C\n" +
+	"\x0fAskHoldsRequest\x120\n" +
+	"\x05holds\x18\x01 \x03(\v2\x1a.risknet.v1.AskHoldRequestR\x05holds\":\n" +
+	"\x10AskHoldsResponse\x12&\n" +
+	"\x05holds\x18\x01 \x03(\v2\x10.risknet.v1.HoldR\x05holds\"\xa2\x01\n" +
+	"\x16AnswerHoldGroupRequest\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
+	"\x06answer\x18\x02 \x01(\tR\x06answer\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05words\x18\x04 \x01(\tR\x05words\x12\x14\n" +
+	"\x05count\x18\x05 \x01(\rR\x05count\x12\x16\n" +
+	"\x06amount\x18\x06 \x01(\x03R\x06amount\"A\n" +
+	"\x17AnswerHoldGroupResponse\x12&\n" +
+	"\x05holds\x18\x01 \x03(\v2\x10.risknet.v1.HoldR\x05holds\"<\n" +
+	"\x1cWithdrawConcededHoldsRequest\x12\x1c\n" +
+	"\tcomplaint\x18\x01 \x01(\tR\tcomplaint\"\xa5\x01\n" +
+	"\x1dWithdrawConcededHoldsResponse\x12.\n" +
+	"\twithdrawn\x18\x01 \x03(\v2\x10.risknet.v1.HoldR\twithdrawn\x12$\n" +
+	"\x04kept\x18\x02 \x03(\v2\x10.risknet.v1.HoldR\x04kept\x12.\n" +
+	"\tunmatched\x18\x03 \x03(\v2\x10.risknet.v1.HoldR\tunmatched\"t\n" +
 	"\x11ChangeHoldRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12\x1c\n" +
@@ -2668,7 +3125,7 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x05words\x18\b \x01(\tR\x05words\x12\x12\n" +
 	"\x04said\x18\n" +
 	" \x01(\rR\x04saidJ\x04\b\t\x10\n" +
-	"\"\x85\x02\n" +
+	"\"\xb9\x02\n" +
 	"\x10ListHoldsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -2680,7 +3137,9 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x05order\x18\b \x01(\tR\x05order\x12\x17\n" +
 	"\await_ms\x18\t \x01(\rR\x06waitMs\x12!\n" +
 	"\fnewest_first\x18\n" +
-	" \x01(\bR\vnewestFirst\"O\n" +
+	" \x01(\bR\vnewestFirst\x12\x14\n" +
+	"\x05group\x18\v \x01(\tR\x05group\x12\x1c\n" +
+	"\tcomplaint\x18\f \x01(\tR\tcomplaint\"O\n" +
 	"\x11ListHoldsResponse\x12&\n" +
 	"\x05holds\x18\x01 \x03(\v2\x10.risknet.v1.HoldR\x05holds\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"\\\n" +
@@ -2768,7 +3227,7 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\apartner\x18\x01 \x01(\tR\apartner\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x14\n" +
-	"\x05hours\x18\x04 \x01(\rR\x05hours\"\xb6\x03\n" +
+	"\x05hours\x18\x04 \x01(\rR\x05hours\"\xa1\x04\n" +
 	"\x0ePartnerMessage\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
@@ -2788,7 +3247,10 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\apartner\x18\x0f \x01(\tR\apartner\x12\x0e\n" +
 	"\x02by\x18\x10 \x01(\tR\x02by\x12\x17\n" +
 	"\apaid_by\x18\x11 \x01(\tR\x06paidBy\x12!\n" +
-	"\forder_amount\x18\x12 \x01(\x03R\vorderAmount\"[\n" +
+	"\forder_amount\x18\x12 \x01(\x03R\vorderAmount\x12?\n" +
+	"\x0fmerchant_tokens\x18\x13 \x03(\v2\x16.risknet.v1.AskedTokenR\x0emerchantTokens\x12\x14\n" +
+	"\x05group\x18\x14 \x01(\tR\x05group\x12\x12\n" +
+	"\x04late\x18\x15 \x01(\bR\x04late\"[\n" +
 	"\rSignedMessage\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\fR\amessage\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1c\n" +
@@ -2825,13 +3287,16 @@ const file_risknet_v1_partners_proto_rawDesc = "" +
 	"\x06cursor\x18\x01 \x01(\x04R\x06cursor\x12+\n" +
 	"\x04kept\x18\x02 \x01(\v2\x17.risknet.v1.KeptMessageR\x04kept\x12\x14\n" +
 	"\x05moved\x18\x03 \x01(\tR\x05moved\x12\x12\n" +
-	"\x04life\x18\x05 \x01(\x04R\x04lifeJ\x04\b\x04\x10\x052\x93\x03\n" +
+	"\x04life\x18\x05 \x01(\x04R\x04lifeJ\x04\b\x04\x10\x052\xa4\x05\n" +
 	"\x05Holds\x127\n" +
-	"\aAskHold\x12\x1a.risknet.v1.AskHoldRequest\x1a\x10.risknet.v1.Hold\x12=\n" +
+	"\aAskHold\x12\x1a.risknet.v1.AskHoldRequest\x1a\x10.risknet.v1.Hold\x12E\n" +
+	"\bAskHolds\x12\x1b.risknet.v1.AskHoldsRequest\x1a\x1c.risknet.v1.AskHoldsResponse\x12=\n" +
 	"\n" +
 	"ChangeHold\x12\x1d.risknet.v1.ChangeHoldRequest\x1a\x10.risknet.v1.Hold\x12=\n" +
 	"\n" +
-	"AnswerHold\x12\x1d.risknet.v1.AnswerHoldRequest\x1a\x10.risknet.v1.Hold\x12H\n" +
+	"AnswerHold\x12\x1d.risknet.v1.AnswerHoldRequest\x1a\x10.risknet.v1.Hold\x12Z\n" +
+	"\x0fAnswerHoldGroup\x12\".risknet.v1.AnswerHoldGroupRequest\x1a#.risknet.v1.AnswerHoldGroupResponse\x12l\n" +
+	"\x15WithdrawConcededHolds\x12(.risknet.v1.WithdrawConcededHoldsRequest\x1a).risknet.v1.WithdrawConcededHoldsResponse\x12H\n" +
 	"\tListHolds\x12\x1c.risknet.v1.ListHoldsRequest\x1a\x1d.risknet.v1.ListHoldsResponse\x12>\n" +
 	"\n" +
 	"WatchHolds\x12\x1c.risknet.v1.ListHoldsRequest\x1a\x10.risknet.v1.Hold0\x01\x12I\n" +
@@ -2861,90 +3326,112 @@ func file_risknet_v1_partners_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_partners_proto_rawDescData
 }
 
-var file_risknet_v1_partners_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_risknet_v1_partners_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_risknet_v1_partners_proto_goTypes = []any{
-	(*Hold)(nil),                    // 0: risknet.v1.Hold
-	(*AskHoldRequest)(nil),          // 1: risknet.v1.AskHoldRequest
-	(*ChangeHoldRequest)(nil),       // 2: risknet.v1.ChangeHoldRequest
-	(*AnswerHoldRequest)(nil),       // 3: risknet.v1.AnswerHoldRequest
-	(*ListHoldsRequest)(nil),        // 4: risknet.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),       // 5: risknet.v1.ListHoldsResponse
-	(*GetHoldNoticeRequest)(nil),    // 6: risknet.v1.GetHoldNoticeRequest
-	(*HoldNotice)(nil),              // 7: risknet.v1.HoldNotice
-	(*OrderWarning)(nil),            // 8: risknet.v1.OrderWarning
-	(*SendWarningRequest)(nil),      // 9: risknet.v1.SendWarningRequest
-	(*AnswerWarningRequest)(nil),    // 10: risknet.v1.AnswerWarningRequest
-	(*ListWarningsRequest)(nil),     // 11: risknet.v1.ListWarningsRequest
-	(*ListWarningsResponse)(nil),    // 12: risknet.v1.ListWarningsResponse
-	(*ListPartnersRequest)(nil),     // 13: risknet.v1.ListPartnersRequest
-	(*ListPartnersResponse)(nil),    // 14: risknet.v1.ListPartnersResponse
-	(*Partner)(nil),                 // 15: risknet.v1.Partner
-	(*PartnerRecord)(nil),           // 16: risknet.v1.PartnerRecord
-	(*Acceptance)(nil),              // 17: risknet.v1.Acceptance
-	(*SetAcceptanceRequest)(nil),    // 18: risknet.v1.SetAcceptanceRequest
-	(*PartnerMessage)(nil),          // 19: risknet.v1.PartnerMessage
-	(*SignedMessage)(nil),           // 20: risknet.v1.SignedMessage
-	(*MessageReceipt)(nil),          // 21: risknet.v1.MessageReceipt
-	(*KeptMessage)(nil),             // 22: risknet.v1.KeptMessage
-	(*ListMessagesRequest)(nil),     // 23: risknet.v1.ListMessagesRequest
-	(*ListMessagesResponse)(nil),    // 24: risknet.v1.ListMessagesResponse
-	(*DeliverMessagesRequest)(nil),  // 25: risknet.v1.DeliverMessagesRequest
-	(*DeliverMessagesResponse)(nil), // 26: risknet.v1.DeliverMessagesResponse
-	(*DeliveredMessage)(nil),        // 27: risknet.v1.DeliveredMessage
-	(*CopyMessagesRequest)(nil),     // 28: risknet.v1.CopyMessagesRequest
-	(*CopyMessagesResponse)(nil),    // 29: risknet.v1.CopyMessagesResponse
-	(*MessageRecord)(nil),           // 30: risknet.v1.MessageRecord
+	(*Hold)(nil),                          // 0: risknet.v1.Hold
+	(*AskHoldRequest)(nil),                // 1: risknet.v1.AskHoldRequest
+	(*AskHoldsRequest)(nil),               // 2: risknet.v1.AskHoldsRequest
+	(*AskHoldsResponse)(nil),              // 3: risknet.v1.AskHoldsResponse
+	(*AnswerHoldGroupRequest)(nil),        // 4: risknet.v1.AnswerHoldGroupRequest
+	(*AnswerHoldGroupResponse)(nil),       // 5: risknet.v1.AnswerHoldGroupResponse
+	(*WithdrawConcededHoldsRequest)(nil),  // 6: risknet.v1.WithdrawConcededHoldsRequest
+	(*WithdrawConcededHoldsResponse)(nil), // 7: risknet.v1.WithdrawConcededHoldsResponse
+	(*ChangeHoldRequest)(nil),             // 8: risknet.v1.ChangeHoldRequest
+	(*AnswerHoldRequest)(nil),             // 9: risknet.v1.AnswerHoldRequest
+	(*ListHoldsRequest)(nil),              // 10: risknet.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),             // 11: risknet.v1.ListHoldsResponse
+	(*GetHoldNoticeRequest)(nil),          // 12: risknet.v1.GetHoldNoticeRequest
+	(*HoldNotice)(nil),                    // 13: risknet.v1.HoldNotice
+	(*OrderWarning)(nil),                  // 14: risknet.v1.OrderWarning
+	(*SendWarningRequest)(nil),            // 15: risknet.v1.SendWarningRequest
+	(*AnswerWarningRequest)(nil),          // 16: risknet.v1.AnswerWarningRequest
+	(*ListWarningsRequest)(nil),           // 17: risknet.v1.ListWarningsRequest
+	(*ListWarningsResponse)(nil),          // 18: risknet.v1.ListWarningsResponse
+	(*ListPartnersRequest)(nil),           // 19: risknet.v1.ListPartnersRequest
+	(*ListPartnersResponse)(nil),          // 20: risknet.v1.ListPartnersResponse
+	(*Partner)(nil),                       // 21: risknet.v1.Partner
+	(*PartnerRecord)(nil),                 // 22: risknet.v1.PartnerRecord
+	(*Acceptance)(nil),                    // 23: risknet.v1.Acceptance
+	(*SetAcceptanceRequest)(nil),          // 24: risknet.v1.SetAcceptanceRequest
+	(*PartnerMessage)(nil),                // 25: risknet.v1.PartnerMessage
+	(*SignedMessage)(nil),                 // 26: risknet.v1.SignedMessage
+	(*MessageReceipt)(nil),                // 27: risknet.v1.MessageReceipt
+	(*KeptMessage)(nil),                   // 28: risknet.v1.KeptMessage
+	(*ListMessagesRequest)(nil),           // 29: risknet.v1.ListMessagesRequest
+	(*ListMessagesResponse)(nil),          // 30: risknet.v1.ListMessagesResponse
+	(*DeliverMessagesRequest)(nil),        // 31: risknet.v1.DeliverMessagesRequest
+	(*DeliverMessagesResponse)(nil),       // 32: risknet.v1.DeliverMessagesResponse
+	(*DeliveredMessage)(nil),              // 33: risknet.v1.DeliveredMessage
+	(*CopyMessagesRequest)(nil),           // 34: risknet.v1.CopyMessagesRequest
+	(*CopyMessagesResponse)(nil),          // 35: risknet.v1.CopyMessagesResponse
+	(*MessageRecord)(nil),                 // 36: risknet.v1.MessageRecord
+	(*AskedToken)(nil),                    // 37: risknet.v1.AskedToken
 }
 var file_risknet_v1_partners_proto_depIdxs = []int32{
-	0,  // 0: risknet.v1.ListHoldsResponse.holds:type_name -> risknet.v1.Hold
-	8,  // 1: risknet.v1.ListWarningsResponse.warnings:type_name -> risknet.v1.OrderWarning
-	15, // 2: risknet.v1.ListPartnersResponse.partners:type_name -> risknet.v1.Partner
-	16, // 3: risknet.v1.Partner.received:type_name -> risknet.v1.PartnerRecord
-	16, // 4: risknet.v1.Partner.sent:type_name -> risknet.v1.PartnerRecord
-	17, // 5: risknet.v1.Partner.acceptances:type_name -> risknet.v1.Acceptance
-	20, // 6: risknet.v1.KeptMessage.signed:type_name -> risknet.v1.SignedMessage
-	21, // 7: risknet.v1.KeptMessage.receipt:type_name -> risknet.v1.MessageReceipt
-	22, // 8: risknet.v1.ListMessagesResponse.messages:type_name -> risknet.v1.KeptMessage
-	20, // 9: risknet.v1.DeliverMessagesRequest.messages:type_name -> risknet.v1.SignedMessage
-	27, // 10: risknet.v1.DeliverMessagesResponse.results:type_name -> risknet.v1.DeliveredMessage
-	21, // 11: risknet.v1.DeliveredMessage.receipt:type_name -> risknet.v1.MessageReceipt
-	22, // 12: risknet.v1.CopyMessagesResponse.messages:type_name -> risknet.v1.KeptMessage
-	22, // 13: risknet.v1.MessageRecord.kept:type_name -> risknet.v1.KeptMessage
-	1,  // 14: risknet.v1.Holds.AskHold:input_type -> risknet.v1.AskHoldRequest
-	2,  // 15: risknet.v1.Holds.ChangeHold:input_type -> risknet.v1.ChangeHoldRequest
-	3,  // 16: risknet.v1.Holds.AnswerHold:input_type -> risknet.v1.AnswerHoldRequest
-	4,  // 17: risknet.v1.Holds.ListHolds:input_type -> risknet.v1.ListHoldsRequest
-	4,  // 18: risknet.v1.Holds.WatchHolds:input_type -> risknet.v1.ListHoldsRequest
-	6,  // 19: risknet.v1.Holds.GetHoldNotice:input_type -> risknet.v1.GetHoldNoticeRequest
-	9,  // 20: risknet.v1.Warnings.SendWarning:input_type -> risknet.v1.SendWarningRequest
-	10, // 21: risknet.v1.Warnings.AnswerWarning:input_type -> risknet.v1.AnswerWarningRequest
-	11, // 22: risknet.v1.Warnings.ListWarnings:input_type -> risknet.v1.ListWarningsRequest
-	11, // 23: risknet.v1.Warnings.WatchWarnings:input_type -> risknet.v1.ListWarningsRequest
-	13, // 24: risknet.v1.Partners.ListPartners:input_type -> risknet.v1.ListPartnersRequest
-	18, // 25: risknet.v1.Partners.SetAcceptance:input_type -> risknet.v1.SetAcceptanceRequest
-	23, // 26: risknet.v1.Partners.ListMessages:input_type -> risknet.v1.ListMessagesRequest
-	25, // 27: risknet.v1.PartnerNodes.DeliverMessages:input_type -> risknet.v1.DeliverMessagesRequest
-	28, // 28: risknet.v1.PartnerNodes.CopyMessages:input_type -> risknet.v1.CopyMessagesRequest
-	0,  // 29: risknet.v1.Holds.AskHold:output_type -> risknet.v1.Hold
-	0,  // 30: risknet.v1.Holds.ChangeHold:output_type -> risknet.v1.Hold
-	0,  // 31: risknet.v1.Holds.AnswerHold:output_type -> risknet.v1.Hold
-	5,  // 32: risknet.v1.Holds.ListHolds:output_type -> risknet.v1.ListHoldsResponse
-	0,  // 33: risknet.v1.Holds.WatchHolds:output_type -> risknet.v1.Hold
-	7,  // 34: risknet.v1.Holds.GetHoldNotice:output_type -> risknet.v1.HoldNotice
-	8,  // 35: risknet.v1.Warnings.SendWarning:output_type -> risknet.v1.OrderWarning
-	8,  // 36: risknet.v1.Warnings.AnswerWarning:output_type -> risknet.v1.OrderWarning
-	12, // 37: risknet.v1.Warnings.ListWarnings:output_type -> risknet.v1.ListWarningsResponse
-	8,  // 38: risknet.v1.Warnings.WatchWarnings:output_type -> risknet.v1.OrderWarning
-	14, // 39: risknet.v1.Partners.ListPartners:output_type -> risknet.v1.ListPartnersResponse
-	15, // 40: risknet.v1.Partners.SetAcceptance:output_type -> risknet.v1.Partner
-	24, // 41: risknet.v1.Partners.ListMessages:output_type -> risknet.v1.ListMessagesResponse
-	26, // 42: risknet.v1.PartnerNodes.DeliverMessages:output_type -> risknet.v1.DeliverMessagesResponse
-	29, // 43: risknet.v1.PartnerNodes.CopyMessages:output_type -> risknet.v1.CopyMessagesResponse
-	29, // [29:44] is the sub-list for method output_type
-	14, // [14:29] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	37, // 0: risknet.v1.Hold.merchant_tokens:type_name -> risknet.v1.AskedToken
+	37, // 1: risknet.v1.AskHoldRequest.merchant_tokens:type_name -> risknet.v1.AskedToken
+	1,  // 2: risknet.v1.AskHoldsRequest.holds:type_name -> risknet.v1.AskHoldRequest
+	0,  // 3: risknet.v1.AskHoldsResponse.holds:type_name -> risknet.v1.Hold
+	0,  // 4: risknet.v1.AnswerHoldGroupResponse.holds:type_name -> risknet.v1.Hold
+	0,  // 5: risknet.v1.WithdrawConcededHoldsResponse.withdrawn:type_name -> risknet.v1.Hold
+	0,  // 6: risknet.v1.WithdrawConcededHoldsResponse.kept:type_name -> risknet.v1.Hold
+	0,  // 7: risknet.v1.WithdrawConcededHoldsResponse.unmatched:type_name -> risknet.v1.Hold
+	0,  // 8: risknet.v1.ListHoldsResponse.holds:type_name -> risknet.v1.Hold
+	14, // 9: risknet.v1.ListWarningsResponse.warnings:type_name -> risknet.v1.OrderWarning
+	21, // 10: risknet.v1.ListPartnersResponse.partners:type_name -> risknet.v1.Partner
+	22, // 11: risknet.v1.Partner.received:type_name -> risknet.v1.PartnerRecord
+	22, // 12: risknet.v1.Partner.sent:type_name -> risknet.v1.PartnerRecord
+	23, // 13: risknet.v1.Partner.acceptances:type_name -> risknet.v1.Acceptance
+	37, // 14: risknet.v1.PartnerMessage.merchant_tokens:type_name -> risknet.v1.AskedToken
+	26, // 15: risknet.v1.KeptMessage.signed:type_name -> risknet.v1.SignedMessage
+	27, // 16: risknet.v1.KeptMessage.receipt:type_name -> risknet.v1.MessageReceipt
+	28, // 17: risknet.v1.ListMessagesResponse.messages:type_name -> risknet.v1.KeptMessage
+	26, // 18: risknet.v1.DeliverMessagesRequest.messages:type_name -> risknet.v1.SignedMessage
+	33, // 19: risknet.v1.DeliverMessagesResponse.results:type_name -> risknet.v1.DeliveredMessage
+	27, // 20: risknet.v1.DeliveredMessage.receipt:type_name -> risknet.v1.MessageReceipt
+	28, // 21: risknet.v1.CopyMessagesResponse.messages:type_name -> risknet.v1.KeptMessage
+	28, // 22: risknet.v1.MessageRecord.kept:type_name -> risknet.v1.KeptMessage
+	1,  // 23: risknet.v1.Holds.AskHold:input_type -> risknet.v1.AskHoldRequest
+	2,  // 24: risknet.v1.Holds.AskHolds:input_type -> risknet.v1.AskHoldsRequest
+	8,  // 25: risknet.v1.Holds.ChangeHold:input_type -> risknet.v1.ChangeHoldRequest
+	9,  // 26: risknet.v1.Holds.AnswerHold:input_type -> risknet.v1.AnswerHoldRequest
+	4,  // 27: risknet.v1.Holds.AnswerHoldGroup:input_type -> risknet.v1.AnswerHoldGroupRequest
+	6,  // 28: risknet.v1.Holds.WithdrawConcededHolds:input_type -> risknet.v1.WithdrawConcededHoldsRequest
+	10, // 29: risknet.v1.Holds.ListHolds:input_type -> risknet.v1.ListHoldsRequest
+	10, // 30: risknet.v1.Holds.WatchHolds:input_type -> risknet.v1.ListHoldsRequest
+	12, // 31: risknet.v1.Holds.GetHoldNotice:input_type -> risknet.v1.GetHoldNoticeRequest
+	15, // 32: risknet.v1.Warnings.SendWarning:input_type -> risknet.v1.SendWarningRequest
+	16, // 33: risknet.v1.Warnings.AnswerWarning:input_type -> risknet.v1.AnswerWarningRequest
+	17, // 34: risknet.v1.Warnings.ListWarnings:input_type -> risknet.v1.ListWarningsRequest
+	17, // 35: risknet.v1.Warnings.WatchWarnings:input_type -> risknet.v1.ListWarningsRequest
+	19, // 36: risknet.v1.Partners.ListPartners:input_type -> risknet.v1.ListPartnersRequest
+	24, // 37: risknet.v1.Partners.SetAcceptance:input_type -> risknet.v1.SetAcceptanceRequest
+	29, // 38: risknet.v1.Partners.ListMessages:input_type -> risknet.v1.ListMessagesRequest
+	31, // 39: risknet.v1.PartnerNodes.DeliverMessages:input_type -> risknet.v1.DeliverMessagesRequest
+	34, // 40: risknet.v1.PartnerNodes.CopyMessages:input_type -> risknet.v1.CopyMessagesRequest
+	0,  // 41: risknet.v1.Holds.AskHold:output_type -> risknet.v1.Hold
+	3,  // 42: risknet.v1.Holds.AskHolds:output_type -> risknet.v1.AskHoldsResponse
+	0,  // 43: risknet.v1.Holds.ChangeHold:output_type -> risknet.v1.Hold
+	0,  // 44: risknet.v1.Holds.AnswerHold:output_type -> risknet.v1.Hold
+	5,  // 45: risknet.v1.Holds.AnswerHoldGroup:output_type -> risknet.v1.AnswerHoldGroupResponse
+	7,  // 46: risknet.v1.Holds.WithdrawConcededHolds:output_type -> risknet.v1.WithdrawConcededHoldsResponse
+	11, // 47: risknet.v1.Holds.ListHolds:output_type -> risknet.v1.ListHoldsResponse
+	0,  // 48: risknet.v1.Holds.WatchHolds:output_type -> risknet.v1.Hold
+	13, // 49: risknet.v1.Holds.GetHoldNotice:output_type -> risknet.v1.HoldNotice
+	14, // 50: risknet.v1.Warnings.SendWarning:output_type -> risknet.v1.OrderWarning
+	14, // 51: risknet.v1.Warnings.AnswerWarning:output_type -> risknet.v1.OrderWarning
+	18, // 52: risknet.v1.Warnings.ListWarnings:output_type -> risknet.v1.ListWarningsResponse
+	14, // 53: risknet.v1.Warnings.WatchWarnings:output_type -> risknet.v1.OrderWarning
+	20, // 54: risknet.v1.Partners.ListPartners:output_type -> risknet.v1.ListPartnersResponse
+	21, // 55: risknet.v1.Partners.SetAcceptance:output_type -> risknet.v1.Partner
+	30, // 56: risknet.v1.Partners.ListMessages:output_type -> risknet.v1.ListMessagesResponse
+	32, // 57: risknet.v1.PartnerNodes.DeliverMessages:output_type -> risknet.v1.DeliverMessagesResponse
+	35, // 58: risknet.v1.PartnerNodes.CopyMessages:output_type -> risknet.v1.CopyMessagesResponse
+	41, // [41:59] is the sub-list for method output_type
+	23, // [23:41] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_partners_proto_init() }
@@ -2952,13 +3439,14 @@ func file_risknet_v1_partners_proto_init() {
 	if File_risknet_v1_partners_proto != nil {
 		return
 	}
+	file_risknet_v1_check_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_partners_proto_rawDesc), len(file_risknet_v1_partners_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -22,12 +22,15 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Holds_AskHold_FullMethodName       = "/risknet.v1.Holds/AskHold"
-	Holds_ChangeHold_FullMethodName    = "/risknet.v1.Holds/ChangeHold"
-	Holds_AnswerHold_FullMethodName    = "/risknet.v1.Holds/AnswerHold"
-	Holds_ListHolds_FullMethodName     = "/risknet.v1.Holds/ListHolds"
-	Holds_WatchHolds_FullMethodName    = "/risknet.v1.Holds/WatchHolds"
-	Holds_GetHoldNotice_FullMethodName = "/risknet.v1.Holds/GetHoldNotice"
+	Holds_AskHold_FullMethodName               = "/risknet.v1.Holds/AskHold"
+	Holds_AskHolds_FullMethodName              = "/risknet.v1.Holds/AskHolds"
+	Holds_ChangeHold_FullMethodName            = "/risknet.v1.Holds/ChangeHold"
+	Holds_AnswerHold_FullMethodName            = "/risknet.v1.Holds/AnswerHold"
+	Holds_AnswerHoldGroup_FullMethodName       = "/risknet.v1.Holds/AnswerHoldGroup"
+	Holds_WithdrawConcededHolds_FullMethodName = "/risknet.v1.Holds/WithdrawConcededHolds"
+	Holds_ListHolds_FullMethodName             = "/risknet.v1.Holds/ListHolds"
+	Holds_WatchHolds_FullMethodName            = "/risknet.v1.Holds/WatchHolds"
+	Holds_GetHoldNotice_FullMethodName         = "/risknet.v1.Holds/GetHoldNotice"
 )
 
 // HoldsClient is the client API for Holds service.
@@ -38,10 +41,18 @@ const (
 type HoldsClient interface {
 	// AskHold asks for one. Asking again for an order whose hold is open gives that hold.
 	AskHold(ctx context.Context, in *AskHoldRequest, opts ...grpc.CallOption) (*Hold, error)
+	// AskHolds asks for several holds. If one request is wrong, none is sent. Orders of one merchant form a
+	// group, which the partner allows or refuses as a whole.
+	AskHolds(ctx context.Context, in *AskHoldsRequest, opts ...grpc.CallOption) (*AskHoldsResponse, error)
 	// ChangeHold is for the institution that has asked.
 	ChangeHold(ctx context.Context, in *ChangeHoldRequest, opts ...grpc.CallOption) (*Hold, error)
 	// AnswerHold is for the institution that has the money. Saying the same again changes nothing.
 	AnswerHold(ctx context.Context, in *AnswerHoldRequest, opts ...grpc.CallOption) (*Hold, error)
+	// AnswerHoldGroup allows or refuses all waiting holds of a group. Saying the same again changes nothing.
+	AnswerHoldGroup(ctx context.Context, in *AnswerHoldGroupRequest, opts ...grpc.CallOption) (*AnswerHoldGroupResponse, error)
+	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their merchant.
+	// The node does that by itself within seconds. This call does it at once, and returns the result.
+	WithdrawConcededHolds(ctx context.Context, in *WithdrawConcededHoldsRequest, opts ...grpc.CallOption) (*WithdrawConcededHoldsResponse, error)
 	// ListHolds gives those that have changed behind a cursor.
 	ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error)
 	// WatchHolds gives the same, and waits for more.
@@ -68,6 +79,16 @@ func (c *holdsClient) AskHold(ctx context.Context, in *AskHoldRequest, opts ...g
 	return out, nil
 }
 
+func (c *holdsClient) AskHolds(ctx context.Context, in *AskHoldsRequest, opts ...grpc.CallOption) (*AskHoldsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AskHoldsResponse)
+	err := c.cc.Invoke(ctx, Holds_AskHolds_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *holdsClient) ChangeHold(ctx context.Context, in *ChangeHoldRequest, opts ...grpc.CallOption) (*Hold, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Hold)
@@ -82,6 +103,26 @@ func (c *holdsClient) AnswerHold(ctx context.Context, in *AnswerHoldRequest, opt
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Hold)
 	err := c.cc.Invoke(ctx, Holds_AnswerHold_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *holdsClient) AnswerHoldGroup(ctx context.Context, in *AnswerHoldGroupRequest, opts ...grpc.CallOption) (*AnswerHoldGroupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AnswerHoldGroupResponse)
+	err := c.cc.Invoke(ctx, Holds_AnswerHoldGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *holdsClient) WithdrawConcededHolds(ctx context.Context, in *WithdrawConcededHoldsRequest, opts ...grpc.CallOption) (*WithdrawConcededHoldsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(WithdrawConcededHoldsResponse)
+	err := c.cc.Invoke(ctx, Holds_WithdrawConcededHolds_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -135,10 +176,18 @@ func (c *holdsClient) GetHoldNotice(ctx context.Context, in *GetHoldNoticeReques
 type HoldsServer interface {
 	// AskHold asks for one. Asking again for an order whose hold is open gives that hold.
 	AskHold(context.Context, *AskHoldRequest) (*Hold, error)
+	// AskHolds asks for several holds. If one request is wrong, none is sent. Orders of one merchant form a
+	// group, which the partner allows or refuses as a whole.
+	AskHolds(context.Context, *AskHoldsRequest) (*AskHoldsResponse, error)
 	// ChangeHold is for the institution that has asked.
 	ChangeHold(context.Context, *ChangeHoldRequest) (*Hold, error)
 	// AnswerHold is for the institution that has the money. Saying the same again changes nothing.
 	AnswerHold(context.Context, *AnswerHoldRequest) (*Hold, error)
+	// AnswerHoldGroup allows or refuses all waiting holds of a group. Saying the same again changes nothing.
+	AnswerHoldGroup(context.Context, *AnswerHoldGroupRequest) (*AnswerHoldGroupResponse, error)
+	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their merchant.
+	// The node does that by itself within seconds. This call does it at once, and returns the result.
+	WithdrawConcededHolds(context.Context, *WithdrawConcededHoldsRequest) (*WithdrawConcededHoldsResponse, error)
 	// ListHolds gives those that have changed behind a cursor.
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
 	// WatchHolds gives the same, and waits for more.
@@ -158,11 +207,20 @@ type UnimplementedHoldsServer struct{}
 func (UnimplementedHoldsServer) AskHold(context.Context, *AskHoldRequest) (*Hold, error) {
 	return nil, status.Error(codes.Unimplemented, "method AskHold not implemented")
 }
+func (UnimplementedHoldsServer) AskHolds(context.Context, *AskHoldsRequest) (*AskHoldsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AskHolds not implemented")
+}
 func (UnimplementedHoldsServer) ChangeHold(context.Context, *ChangeHoldRequest) (*Hold, error) {
 	return nil, status.Error(codes.Unimplemented, "method ChangeHold not implemented")
 }
 func (UnimplementedHoldsServer) AnswerHold(context.Context, *AnswerHoldRequest) (*Hold, error) {
 	return nil, status.Error(codes.Unimplemented, "method AnswerHold not implemented")
+}
+func (UnimplementedHoldsServer) AnswerHoldGroup(context.Context, *AnswerHoldGroupRequest) (*AnswerHoldGroupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AnswerHoldGroup not implemented")
+}
+func (UnimplementedHoldsServer) WithdrawConcededHolds(context.Context, *WithdrawConcededHoldsRequest) (*WithdrawConcededHoldsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method WithdrawConcededHolds not implemented")
 }
 func (UnimplementedHoldsServer) ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListHolds not implemented")
@@ -212,6 +270,24 @@ func _Holds_AskHold_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Holds_AskHolds_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AskHoldsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).AskHolds(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_AskHolds_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).AskHolds(ctx, req.(*AskHoldsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Holds_ChangeHold_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ChangeHoldRequest)
 	if err := dec(in); err != nil {
@@ -244,6 +320,42 @@ func _Holds_AnswerHold_Handler(srv interface{}, ctx context.Context, dec func(in
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(HoldsServer).AnswerHold(ctx, req.(*AnswerHoldRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Holds_AnswerHoldGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AnswerHoldGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).AnswerHoldGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_AnswerHoldGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).AnswerHoldGroup(ctx, req.(*AnswerHoldGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Holds_WithdrawConcededHolds_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WithdrawConcededHoldsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HoldsServer).WithdrawConcededHolds(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Holds_WithdrawConcededHolds_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HoldsServer).WithdrawConcededHolds(ctx, req.(*WithdrawConcededHoldsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -307,12 +419,24 @@ var Holds_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Holds_AskHold_Handler,
 		},
 		{
+			MethodName: "AskHolds",
+			Handler:    _Holds_AskHolds_Handler,
+		},
+		{
 			MethodName: "ChangeHold",
 			Handler:    _Holds_ChangeHold_Handler,
 		},
 		{
 			MethodName: "AnswerHold",
 			Handler:    _Holds_AnswerHold_Handler,
+		},
+		{
+			MethodName: "AnswerHoldGroup",
+			Handler:    _Holds_AnswerHoldGroup_Handler,
+		},
+		{
+			MethodName: "WithdrawConcededHolds",
+			Handler:    _Holds_WithdrawConcededHolds_Handler,
 		},
 		{
 			MethodName: "ListHolds",

@@ -212,7 +212,7 @@ func (k *Keeper) findFirstOfLastDay(size uint64) uint64 {
 
 // reminderHours has the number of hours before its deadline at which an entry becomes new again, by the entry's field
 // What. A hold is money that an institution does not pay out yet, because a partner has asked for that.
-var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}}
+var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}, "hold_ending": {6}}
 
 // remind makes entries new again when their deadline is near, unless somebody has taken them. If the
 // deadline of a complaint has passed, remind reads the complaint again, because the state of a complaint

@@ -34,6 +34,7 @@ type Box struct {
 	file        *recordfile.File
 	threads     map[string]*thread
 	orders      map[string][]*thread // threads by order; the first message of a thread names its orders
+	groups      map[string][]*thread // threads by the group of their request; see partner.GroupOf
 	byHash      map[Hash]*storedMessage
 	undelivered map[Hash]*storedMessage // messages between institutions without a receipt
 	byCursor    []*storedMessage        // ordered by cursor; has replaced and deleted messages, too
@@ -56,6 +57,7 @@ type Box struct {
 type thread struct {
 	subjectID  string
 	orders     []string          // orders under which Box.orders has the thread
+	group      string            // group under which Box.groups has the thread
 	messages   []*storedMessage  // in the order of partner.Compare
 	list       []partner.Message // the same messages; a change replaces the whole list
 	cursor     uint64
@@ -77,7 +79,7 @@ type storedMessage struct {
 // node's data was old or damaged. Open then deletes all acceptances. An acceptance allows holds of a
 // partner without a decision by a person, and may have been withdrawn since.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
-	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
+	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
 		r := &apiv1.MessageRecord{}
 		if err := r.UnmarshalVT(data); err != nil {
@@ -138,6 +140,7 @@ func (b *Box) deleteThread(subjectID string) {
 			b.bytes[stored.message.From] -= stored.SizeVT()
 		}
 		b.indexByOrders(t, nil)
+		b.indexByGroup(t, "")
 		delete(b.threads, subjectID)
 	}
 }
@@ -158,6 +161,19 @@ func (b *Box) indexByOrders(t *thread, orders []string) {
 		b.orders[order] = append(b.orders[order], t)
 	}
 	t.orders = orders
+}
+
+// indexByGroup moves a thread to a group in the index. An empty group removes the thread from the index.
+func (b *Box) indexByGroup(t *thread, group string) {
+	if t.group == group {
+		return
+	}
+	if b.groups[t.group] = slices.DeleteFunc(b.groups[t.group], func(o *thread) bool { return o == t }); len(b.groups[t.group]) == 0 {
+		delete(b.groups, t.group)
+	}
+	if t.group = group; group != "" {
+		b.groups[group] = append(b.groups[group], t)
+	}
 }
 
 // decodeMessage decodes a message.
@@ -188,6 +204,7 @@ func (b *Box) addMessage(stored *storedMessage) *thread {
 		t.list[i] = k.message
 	}
 	b.indexByOrders(t, t.list[0].Orders)
+	b.indexByGroup(t, partner.GroupOf(t.list[0].PartnerMessage))
 	t.cursor = max(t.cursor, stored.cursor)
 	b.byHash[stored.hash], b.byCursor = stored, append(b.byCursor, stored)
 	b.bytes[stored.message.From] += stored.SizeVT()

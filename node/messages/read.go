@@ -58,6 +58,13 @@ func (b *Box) ThreadsOfOrder(order, institution string, isWanted func(first *api
 	return selectThreads(slices.Values(b.orders[order]), institution, func(t *thread) bool { return isWanted(t.list[0].PartnerMessage) })
 }
 
+// ThreadsOfGroup returns the threads whose requests belong to a group, ordered by cursor; see [partner.GroupOf].
+func (b *Box) ThreadsOfGroup(group, institution string) []Thread {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return selectThreads(slices.Values(b.groups[group]), institution, func(*thread) bool { return true })
+}
+
 // selectThreads returns the wanted threads, ordered by cursor.
 func selectThreads(threads iter.Seq[*thread], institution string, isWanted func(*thread) bool) []Thread {
 	var found []*thread

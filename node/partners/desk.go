@@ -5,6 +5,11 @@
 //
 // - desk.go: signs and stores the institution's messages
 // - holds.go, warnings.go: the calls for people and programs of the institution
+// - groups.go: asks for and answers several holds at once
+// - merchants.go: finds the merchant of an order
+// - complaintholds.go: finds the holds that the end of a complaint concerns
+// - concessions.go: withdraws holds after a lost complaint
+// - schedule.go: the holds that need work although no message has come
 // - duplicates.go: withdraws duplicate requests
 // - acceptances.go: allows holds that need no person
 // - records.go: how requests have ended, the limits for holds without a person, and messages for
@@ -14,6 +19,7 @@
 // - copies.go: copies messages between the institution's nodes
 // - cursor.go: the cursors that programs get
 // - entries.go: makes entries of the inbox for holds and warnings that wait for a person
+// - groupentries.go: the entries for groups of holds, and for holds that end soon
 package partners
 
 import (
@@ -67,6 +73,15 @@ type Dependencies struct {
 	IsLive func() bool
 	// IsClockConfirmed reports whether other nodes have confirmed this node's clock.
 	IsClockConfirmed func() bool
+	// Answers names the merchants of orders. It may be nil.
+	Answers Answers
+	// Tokenize returns the tokens of an identifier under all token keys of the node.
+	Tokenize   func(risk.Kind, string) ([]risk.Asked, error)
+	Complaints Complaints
+	// Listing returns a listing of the newest state, even if it has ended. It returns nil if there is none.
+	Listing func(risk.ListingID) (*risk.Standing, error)
+	// ReporterID returns the institution's reporter id. It is zero if the node does not know it yet.
+	ReporterID func() risk.ID
 }
 
 // Service exchanges holds and warnings, and answers calls about them.
@@ -79,8 +94,10 @@ type Service struct {
 	Dependencies
 
 	box          *messages.Box
-	addLock      sync.Mutex    // held while a request or answer is checked and added
-	deliveryLock sync.Mutex    // held to handle deliveries and to allow copied holds
+	addLock      sync.Mutex // held while a request or answer is checked and added
+	deliveryLock sync.Mutex // held to handle deliveries and to allow copied holds
+	entryLock    sync.Mutex // held while entries are computed and written
+	schedule     holdSchedule
 	wakeSignal   chan struct{} // signals that there are messages to deliver
 	copies       copyProgress
 	// partnersToRecount has the partners whose mistaken requests must be counted again; see
@@ -120,8 +137,13 @@ func (s *Service) Run(ctx context.Context) error {
 	s.deliveries.Go(func() {
 		s.repeat(ctx, nil, func() error {
 			changedThreads, err := s.box.Tick(s.IsClockConfirmed())
+			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
 			return errors.Join(err, s.updateEntries(changedThreads), s.updateNotTheirsEntries())
 		})
+	})
+	s.deliveries.Go(func() {
+		scan := &complaintScan{freed: map[risk.ID]*freedComplaint{}}
+		s.repeat(ctx, nil, func() error { return s.followComplaints(ctx, scan) })
 	})
 	s.repeat(ctx, s.wakeSignal, func() error { return s.deliverWaiting(ctx) })
 	return nil
@@ -232,17 +254,22 @@ func (s *Service) setTime(m *apiv1.PartnerMessage, earlier []partner.Message) {
 	}
 }
 
-// signAndStore signs a message and stores it. It is delivered at once if the partner can be reached.
-func (s *Service) signAndStore(m *apiv1.PartnerMessage) error {
-	signed, err := s.encodeAndSign(m)
-	if err != nil {
-		return err
+// signAndStore signs messages and stores them, or none of them if one is not valid. They are delivered at once if the
+// partner can be reached.
+func (s *Service) signAndStore(list ...*apiv1.PartnerMessage) error {
+	kept := make([]*apiv1.KeptMessage, len(list))
+	for i, m := range list {
+		signed, err := s.encodeAndSign(m)
+		if err != nil {
+			return err
+		}
+		kept[i] = &apiv1.KeptMessage{Signed: signed}
 	}
-	changedThreads, err := s.box.Put(&apiv1.KeptMessage{Signed: signed})
+	changedThreads, err := s.box.Put(kept...)
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if m.From != m.To {
+	if slices.ContainsFunc(list, func(m *apiv1.PartnerMessage) bool { return m.From != m.To }) {
 		s.wakeDelivery()
 	}
 	if err := s.updateEntries(changedThreads); err != nil {

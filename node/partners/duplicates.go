@@ -26,22 +26,6 @@ func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 		a.Code == b.Code && a.Words == b.Words && a.Hours == b.Hours && a.Reference == b.Reference && a.UntilMs == b.UntilMs
 }
 
-// requestHold sends a request for a hold. If the institution has an open request for the same hold,
-// requestHold returns the open request instead.
-func (s *Service) requestHold(m *apiv1.PartnerMessage) (open *apiv1.Hold, err error) {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
-	if duplicates := s.findSameRequests(m); len(duplicates) > 0 {
-		return s.findHold(duplicates[0].Id)
-	}
-	if err := s.validateNoOpenRequest(m); err != nil {
-		return nil, err
-	}
-	m.About = newThreadID()
-	s.setTime(m, nil)
-	return nil, s.signAndStore(m)
-}
-
 // findSameRequests returns the open requests for the hold that a message asks for. Holds with money come first, then
 // the oldest ones.
 func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (open []*partner.Holding) {

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -14,20 +15,48 @@ import (
 // can still get a new entry in the inbox.
 const maxEndedAge = 7 * 24 * time.Hour
 
+// endedLongAgo reports whether the end of a hold, and any later return of its money, is older than maxEndedAge.
+func endedLongAgo(h *apiv1.Hold, now int64) bool {
+	return h.EndedAtMs != 0 && now-max(h.EndedAtMs, h.ReturnedAtMs) > maxEndedAge.Milliseconds()
+}
+
 // updateEntries makes or changes the inbox entries of holds and warnings that have changed.
 func (s *Service) updateEntries(changedThreads []string) error {
+	s.entryLock.Lock()
+	defer s.entryLock.Unlock()
 	var errs []error
+	groups := map[string]bool{}
 	for _, threadID := range changedThreads {
 		t := s.box.Thread(threadID, s.Institution())
 		now := s.Now().UnixMilli()
 		if h := partner.HoldOf(t.Messages, now); h != nil {
-			waitsForPerson := h.WaitsForPerson()
-			errs = append(errs, s.updateHoldEntry(s.viewHold(t), waitsForPerson))
+			errs = append(errs, s.updateHoldEntries(t, h))
+			for _, related := range s.box.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
+				other := partner.HoldOf(related.Messages, now)
+				groups[other.Group] = true
+				if other.Id != h.Id && other.Open() && h.Held > 0 { // it may have left its group; see wasHeldBefore
+					errs = append(errs, s.updateHoldEntries(related, other))
+				}
+			}
 		} else if partner.WarningOf(t.Messages, now) != nil {
 			errs = append(errs, s.updateWarningEntry(s.viewWarning(t)))
 		}
 	}
+	for group := range groups {
+		errs = append(errs, s.updateGroupEntries(group))
+	}
 	return errors.Join(errs...)
+}
+
+// updateHoldEntries changes the entries that are about one hold alone.
+func (s *Service) updateHoldEntries(t messages.Thread, h *partner.Holding) error {
+	hold := s.viewHold(t)
+	s.schedule.record(hold, s.Now().UnixMilli())
+	err := s.updateHoldEntry(hold, h.WaitsForPerson())
+	if isInGroupEntry(hold) {
+		return err
+	}
+	return errors.Join(err, s.updateEndingEntry(hold.Id, []*apiv1.Hold{hold}, 0))
 }
 
 // updateOpenEntries allows accepted holds, and updates the entries of all open holds and warnings. These steps are
@@ -38,6 +67,8 @@ func (s *Service) updateOpenEntries() error {
 	for _, t := range s.box.Behind(0, s.Institution(), partner.Opens) {
 		if h := partner.HoldOf(t.Messages, now); h != nil && h.Open() {
 			open = append(open, t.About)
+		} else if h != nil {
+			s.schedule.record(h.SeenBy(s.Institution()), now)
 		} else if w := partner.WarningOf(t.Messages, now); w != nil && w.EndedAtMs == 0 {
 			open = append(open, t.About)
 		}
@@ -45,9 +76,8 @@ func (s *Service) updateOpenEntries() error {
 	return errors.Join(s.allowAccepted(open), s.updateEntries(open))
 }
 
-// updateHoldEntry changes the entry of a hold. It closes the entry as soon as no person has to do anything.
-func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
-	kind := ""
+// holdEntryKind returns the kind of the entry of a hold. It is empty if no person has to do anything.
+func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	switch {
 	case hold.Received && hold.State == partner.Asked && waitsForPerson:
 		kind = "hold_asked"
@@ -65,14 +95,31 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	case !hold.Withdrawn:
 		kind = "hold_answered"
 	}
-	id := "hold-" + hold.Id
-	if hold.EndedAtMs != 0 && s.Now().UnixMilli()-hold.EndedAtMs > maxEndedAge.Milliseconds() && s.Inbox.Get(id) == nil {
+	return kind
+}
+
+// dueOf returns the deadline that an entry of a kind has for a hold, or 0 if it has none.
+func dueOf(hold *apiv1.Hold, kind string) int64 {
+	switch {
+	case kind == "hold_asked", kind == "hold_allowed" && hold.Held == 0:
+		return hold.AnswerByMs
+	case hold.EndedAtMs == 0:
+		return hold.HeldUntilMs
+	}
+	return 0
+}
+
+// updateHoldEntry changes the entry of a hold. It closes the entry as soon as no person has to do anything. A hold of a
+// group has such an entry only if an older node of the institution has made it.
+func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
+	id, kind := "hold-"+hold.Id, holdEntryKind(hold, waitsForPerson)
+	if endedLongAgo(hold, s.Now().UnixMilli()) && s.Inbox.Get(id) == nil {
 		return nil // a node with a new disk has copied an old hold
 	}
 	if hold.Received && (hold.State == partner.Refused && partner.NotTheirs(hold.Reason) || s.Inbox.Get("not-theirs-"+hold.Partner) != nil) {
 		s.partnersToRecount.Store(hold.Partner, nil)
 	}
-	if kind == "" && s.Inbox.Get(id) == nil {
+	if (kind == "" || isInGroupEntry(hold)) && s.Inbox.Get(id) == nil {
 		return nil
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
@@ -84,17 +131,8 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 		changed := !hold.Received && (hold.Longer != partner.Asked && e.Longer != hold.Longer || e.Amount != amount)
 		needsAction := hasNewState || changed || e.State == inbox.Done && partner.WaitsForAnswer(e) // the earlier answer has closed the entry
 		e.What, e.Outcome, e.Partner, e.Hold, e.Order, e.Code = kind, hold.State, hold.Partner, hold.Id, hold.Order, hold.Code
-		e.Amount, e.Currency, e.DueMs, e.Longer = hold.Amount, hold.Currency, 0, hold.Longer
+		e.Amount, e.Currency, e.DueMs, e.Longer = amount, hold.Currency, dueOf(hold, kind), hold.Longer
 		e.Reason = hold.Reason
-		switch {
-		case kind == "hold_asked", kind == "hold_allowed" && hold.Held == 0:
-			e.DueMs = hold.AnswerByMs
-		case hold.Held != 0:
-			e.Amount = hold.Held
-			if hold.EndedAtMs == 0 {
-				e.DueMs = hold.HeldUntilMs
-			}
-		}
 		return needsAction
 	})
 }

@@ -22,21 +22,26 @@ import (
 // AskHold asks a partner to hold the money of an order, that is, not to pay it out yet. This call and the
 // other calls about holds are for people and the settlement system of the institution.
 func (s *Service) AskHold(ctx context.Context, req *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
+	response, err := s.AskHolds(ctx, &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{req}})
+	if err != nil {
+		return nil, err
+	}
+	return response.Holds[0], nil
+}
+
+// readRequest validates a request for a hold, and returns its message.
+func (s *Service) readRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m *apiv1.PartnerMessage, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
 	if err := cmp.Or(s.validatePartner(req.Partner), s.validateLive(), validateOrders(req.Order), validateRiskType(req.Code)); err != nil {
 		return nil, err
 	}
-	m := partner.NewHoldRequest(req)
+	m = partner.NewHoldRequest(req)
 	m.From = s.Institution()
 	maskWords(m) // stored messages are masked too
-	s.copySiblings(ctx)
-	if open, err := s.requestHold(m); open != nil || err != nil {
-		return open, err
-	}
-	s.copySiblings(ctx) // a colleague may have asked at the same moment, at another node
-	return s.keepOneRequest(m)
+	m.MerchantTokens, err = s.namedMerchant(ctx, req)
+	return m, err
 }
 
 func (s *Service) ChangeHold(ctx context.Context, req *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
@@ -96,6 +101,7 @@ func (s *Service) answerHold(ctx context.Context, id string, seenMessages uint32
 	if message.What == partner.Held && message.UntilMs == 0 {
 		message.UntilMs = hold.Until(message.AtMs)
 	}
+	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
 	maskWords(message) // stored messages are masked too
 	if isRepeated(hold, t.Messages, message) {
 		return s.viewHold(t), nil
@@ -166,7 +172,28 @@ func (s *Service) validateHoldMessage(hold *partner.Holding, message *apiv1.Part
 			return err
 		}
 	}
+	if message.Late {
+		if err := s.validateLateReturn(hold); err != nil {
+			return err
+		}
+	}
 	return hold.Apply(message)
+}
+
+// validateLateReturn refuses to count the same money twice. That could happen if money of the order was held again
+// after the end of the hold.
+func (s *Service) validateLateReturn(h *partner.Holding) error {
+	rest := h.OrderAmount() - h.Held
+	for _, other := range s.otherRequests(h) {
+		if other.Partner != h.Asker || other.Held == 0 || partner.WentToMerchant(other) {
+			continue
+		}
+		if rest -= other.Held; rest < 0 {
+			return bilingual.Errorf("订单 %s 的该笔资金已为另一请求（%s）止付或已退回付款人，请在该请求中登记",
+				"id: this money of order %s is held or was returned for another request; record it only there: %s", h.Order, other.Id)
+		}
+	}
+	return nil
 }
 
 // newerRequest returns the id of a newer open request about the same order, or an empty string.
@@ -187,8 +214,7 @@ func (s *Service) newerRequest(h *partner.Holding) string {
 func (s *Service) validateHeldMoney(h *partner.Holding, m *apiv1.PartnerMessage) error {
 	heldAmount := int64(0)
 	for _, other := range s.otherRequests(h) {
-		isRefunded := other.State == partner.Released && other.Reason == "refunded" // the payer has got the money back
-		if !isRefunded && !slices.Contains([]string{partner.Held, partner.PartlyHeld, partner.Returned}, other.State) {
+		if !partner.IsPaidBack(other) && other.State != partner.Held && other.State != partner.PartlyHeld {
 			continue
 		}
 		if other.Partner != h.Asker {
@@ -263,6 +289,9 @@ func (s *Service) findHold(id string) (*apiv1.Hold, error) {
 func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
 	h := partner.HoldOf(t.Messages, s.Now().UnixMilli()).SeenBy(s.Institution())
 	h.Cursor, h.Delivered, h.Said = s.cursorFor(t.Cursor), !t.Waiting, uint32(len(t.Messages))
+	if h.Received && h.Group != "" && h.Held == 0 && s.wasHeldBefore(t.Messages[0].PartnerMessage) {
+		h.Group = ""
+	}
 	if reason := s.reasonForWaiting(h.Id, h.Partner, t); reason != nil {
 		h.Waits, h.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)
 	}
@@ -305,21 +334,30 @@ func (s *Service) ListHolds(ctx context.Context, req *apiv1.ListHoldsRequest) (*
 		return nil, withInvalidArgument(err)
 	}
 	var response *apiv1.ListHoldsResponse
+	var ofComplaint map[string]bool
+	if req.Complaint != "" {
+		var err error
+		if ofComplaint, err = s.holdIDsOfComplaint(ctx, req.Complaint); err != nil {
+			return nil, err
+		}
+	}
 	err := s.waitFor(ctx, req.WaitMs, func() bool {
-		response = s.listHolds(req)
+		response = s.listHolds(req, ofComplaint)
 		return len(response.Holds) > 0 || req.NewestFirst
 	})
 	return response, err
 }
 
-func (s *Service) listHolds(req *apiv1.ListHoldsRequest) *apiv1.ListHoldsResponse {
+// listHolds returns the holds that match a request. ofComplaint has the ids of the holds that match its complaint.
+func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]bool) *apiv1.ListHoldsResponse {
 	own, limit := s.Institution(), limitOf(req.Limit)
 	response := &apiv1.ListHoldsResponse{}
 	for _, t := range s.threads(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
-		return first.What == partner.Ask && (req.Id == "" || first.About == req.Id) && (req.Order == "" || first.Orders[0] == req.Order) && matchesPartner(first, own, req.Partner, req.Direction)
+		return first.What == partner.Ask && (req.Id == "" || first.About == req.Id) && (req.Order == "" || first.Orders[0] == req.Order) && matchesPartner(first, own, req.Partner, req.Direction) &&
+			(req.Group == "" || first.Group != "") && (req.Complaint == "" || ofComplaint[first.About])
 	}) {
 		h := s.viewHold(t)
-		if len(req.States) > 0 && !slices.Contains(req.States, h.State) || req.ToDo && h.ToDo == "" {
+		if len(req.States) > 0 && !slices.Contains(req.States, h.State) || req.ToDo && h.ToDo == "" || req.Group != "" && h.Group != req.Group {
 			continue
 		}
 		if len(response.Holds) == limit {

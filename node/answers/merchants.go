@@ -1,0 +1,65 @@
+package answers
+
+import (
+	"context"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/decisions"
+	"github.com/risknet/risknet/risk"
+)
+
+// AnswersAbout returns the institution's stored answers for each transaction id, from this node and from the given
+// nodes of the institution. The answers of a node that cannot be reached are missing.
+func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) (found [][]*apiv1.Decision, err error) {
+	for part := range slices.Chunk(transactions, maxOutcomes) {
+		wanted := make([]*apiv1.PaymentOutcome, len(part))
+		for i, id := range part {
+			wanted[i] = &apiv1.PaymentOutcome{TransactionId: id}
+		}
+		others, _, err := s.findPayments(ctx, siblings, wanted, s.Institution())
+		if err != nil {
+			return nil, err
+		}
+		answers := make([][]*apiv1.Decision, len(part))
+		copy(answers, others.Answers)
+		if s.Archive != nil {
+			own, err := s.Archive.FindPayments(ctx, part, s.Institution())
+			if err != nil {
+				return nil, err
+			}
+			for i := range own {
+				answers[i] = append(answers[i], own[i].Answers...)
+			}
+		}
+		found = append(found, answers...)
+	}
+	return found, nil
+}
+
+// NewestAnswersNaming returns one page of the institution's newest stored answers that name a subject, from this node
+// and from the given nodes of the institution. The subject must have tokens.
+func (s *Service) NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
+	req := &apiv1.ListDecisionsRequest{Subject: subject, ThisNode: true, Institution: s.Institution()}
+	pages, _, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
+		return c.ListDecisions(ctx, req)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if s.Archive != nil {
+		filter, err := decisions.ParseFilter(req, s.Institution())
+		if err != nil {
+			return nil, err
+		}
+		page, err := s.Archive.List(ctx, filter)
+		if err != nil {
+			return nil, err
+		}
+		pages = append(pages, page)
+	}
+	for _, page := range pages {
+		found = append(found, page.Decisions...)
+	}
+	return found, nil
+}

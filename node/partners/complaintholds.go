@@ -1,0 +1,169 @@
+package partners
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// Complaints has the complaints of the replicated state, and their listings. The store implements it.
+type Complaints interface {
+	Head() risk.Head
+	Complaint(risk.ID) (c *risk.Complaint, words [][]byte, err error)
+	Complaints(context.Context, func(*risk.Complaint)) error
+}
+
+// complaintWindow is the time after the end of a complaint in which its holds can be found. After that, the token of a
+// wrong listing is destroyed.
+const complaintWindow = risk.TokenDays * 24 * time.Hour
+
+// complaintHolds has the institution's requests that a complaint concerns. They were open when the complaint ended the
+// listing of a merchant, so a request that a person has made afterwards is never among them.
+type complaintHolds struct {
+	merchant  *apiv1.AskedToken
+	code      uint32        // of the listing
+	conceded  []*apiv1.Hold // the node withdraws them, or has done so
+	kept      []*apiv1.Hold // like conceded, but they have a reference of police or a court
+	unmatched []*apiv1.Hold // they have the code of the listing, and no merchant that can be compared
+	doubted   []*apiv1.Hold // on the merchant's orders, if this institution has not lost the complaint
+}
+
+// hasFreedSubject reports whether a complaint has ended its listing within the last complaintWindow.
+func hasFreedSubject(c *risk.Complaint, now int64) bool {
+	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.Since() < complaintWindow.Milliseconds()
+}
+
+// freedMerchants returns the ended listings of merchants in the case of a complaint.
+func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.Standing, err error) {
+	disputed, err := s.Listing(c.Listing)
+	if err != nil || disputed == nil {
+		return nil, err
+	}
+	ids := []risk.ListingID{c.Listing}
+	if wholeCase := disputed.Listing.Case; wholeCase != nil {
+		for _, member := range wholeCase.Members {
+			if member.Kind == risk.KindMerchant && member.Listing != c.Listing {
+				ids = append(ids, member.Listing)
+			}
+		}
+	}
+	for _, id := range ids {
+		one, err := s.Listing(id)
+		if err != nil {
+			return nil, err
+		}
+		if one != nil && one.Listing.Item.Kind == risk.KindMerchant && one.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
+			list = append(list, one)
+		}
+	}
+	return list, nil
+}
+
+// requestsOpenAt returns the present state of the institution's requests that were open at a time. If a request names no
+// merchant, as those of older releases, it gets the merchant of the stored answers.
+func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, error) {
+	var holds, unnamed []*apiv1.Hold
+	var orders []string
+	for _, t := range s.box.Behind(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
+		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= at
+	}) {
+		h := s.viewHold(t)
+		wasWithdrawn := slices.ContainsFunc(t.Messages, func(m partner.Message) bool {
+			return m.What == partner.Withdraw && m.From == s.Institution() && m.AtMs < at
+		})
+		if wasWithdrawn || h.EndedAtMs != 0 && h.EndedAtMs < at {
+			continue
+		}
+		if holds = append(holds, h); len(h.MerchantTokens) == 0 {
+			unnamed, orders = append(unnamed, h), append(orders, h.Order)
+		}
+	}
+	merchants, err := s.findMerchants(ctx, orders)
+	for i := range merchants {
+		unnamed[i].MerchantTokens = merchants[i]
+	}
+	return holds, err
+}
+
+// findComplaintHolds returns the requests that a complaint concerns. It changes nothing. The complaint may be nil.
+func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (found complaintHolds, err error) {
+	if !hasFreedSubject(c, s.Now().UnixMilli()) {
+		return found, nil
+	}
+	listings, err := s.freedMerchants(c)
+	if err != nil || len(listings) == 0 {
+		return found, err
+	}
+	holds, err := s.requestsOpenAt(ctx, c.Since())
+	if err != nil {
+		return found, err
+	}
+	var merchants []*apiv1.AskedToken
+	for _, l := range listings {
+		found.merchant, found.code = &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch), Token: l.Body.Token[:]}, uint32(l.Listing.Item.Code)
+		tokens, err := s.addOtherEpochs(ctx, []*apiv1.AskedToken{found.merchant}, holds)
+		if err != nil {
+			return found, err
+		}
+		merchants = append(merchants, tokens...)
+	}
+	hasLost := c.Reporter == s.ReporterID() && c.State != risk.Lapsed
+	for _, h := range holds {
+		isOpen, isSame := h.EndedAtMs == 0 && !h.Withdrawn, partner.SameMerchant(merchants, h.MerchantTokens)
+		switch {
+		case !isOpen && !h.Withdrawn, hasLost && h.Code != found.code:
+		case hasLost && isSame && h.Reference == "" && h.Longer == "":
+			found.conceded = append(found.conceded, h)
+		case !isOpen:
+		case hasLost && isSame:
+			found.kept = append(found.kept, h)
+		case hasLost && !partner.ShareEpoch(merchants, h.MerchantTokens):
+			found.unmatched = append(found.unmatched, h)
+		case isSame:
+			found.doubted = append(found.doubted, h)
+		}
+	}
+	return found, nil
+}
+
+// readComplaint returns the complaint with an id that a caller has given.
+func (s *Service) readComplaint(text string) (*risk.Complaint, error) {
+	id, err := risk.ParseID(text)
+	if err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("异议编号 %q 无效", "complaint: %q is not 32 hex digits; see risknet complaint list", text))
+	}
+	c, _, err := s.Complaints.Complaint(id)
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	if c == nil {
+		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %s 的异议申诉", "complaint: there is no complaint %s; see risknet complaint list", text))
+	}
+	return c, nil
+}
+
+// holdIDsOfComplaint returns the ids of the holds that a complaint concerns.
+func (s *Service) holdIDsOfComplaint(ctx context.Context, id string) (map[string]bool, error) {
+	c, err := s.readComplaint(id)
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.findComplaintHolds(ctx, c)
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	ids := map[string]bool{}
+	for _, h := range slices.Concat(found.conceded, found.kept, found.unmatched, found.doubted) {
+		ids[h.Id] = true
+	}
+	return ids, nil
+}

@@ -1,0 +1,183 @@
+package partners
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// If an institution loses a complaint about a merchant, its nodes withdraw the holds that rest on the same report. Which
+// holds these are follows from the ledger and the messages alone. So any node of the institution can do it, also after a
+// restart, and nothing has to be saved.
+//
+// The withdrawal is the same message that a person sends. It names neither the complaint nor the listing, and has its own
+// time, because the partner must not get a proof of the institution's reporting id.
+
+// turnLength is the time that each node of the institution has for withdrawing holds, before the next node does it. The
+// nodes take turns, so that the partner gets each withdrawal once. The first turn is left to the command that has
+// conceded the complaint.
+const turnLength = 3 * time.Second
+
+// complaintScan is the progress of followComplaints, which alone uses it.
+type complaintScan struct {
+	size     uint64  // of the ledger at the last scan
+	reporter risk.ID // the institution's reporter id at the last scan
+	nextScan time.Time
+	freed    map[risk.ID]*freedComplaint
+}
+
+// freedComplaint is a complaint that has ended its listing.
+type freedComplaint struct {
+	*risk.Complaint
+	foundAt   time.Time
+	isHandled bool
+}
+
+// followComplaints handles the complaints that have ended a listing since the last call.
+func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) error {
+	hasOwnHolds, earliestAdded := s.schedule.takeOwnHolds(s.Now().UnixMilli())
+	reporter := s.ReporterID()
+	for _, c := range scan.freed {
+		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // an earlier request was copied late
+			c.isHandled = false
+		}
+	}
+	if scan.reporter = reporter; !hasOwnHolds {
+		return nil
+	}
+	errs := []error{s.scanComplaints(ctx, scan)}
+	for _, c := range scan.freed {
+		if c.isHandled || c.Reporter == reporter && !s.isOwnTurn(c.foundAt) {
+			continue
+		}
+		_, err := s.handleComplaint(ctx, c.Complaint)
+		c.isHandled, errs = err == nil, append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// scanComplaints reads all complaints if the ledger has grown. It pauses so that this takes at most a twentieth of the time.
+func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error {
+	size, start, now := s.Complaints.Head().Size, time.Now(), s.Now().UnixMilli()
+	if size == scan.size || start.Before(scan.nextScan) {
+		return nil
+	}
+	maps.DeleteFunc(scan.freed, func(_ risk.ID, c *freedComplaint) bool { return !hasFreedSubject(c.Complaint, now) })
+	err := s.Complaints.Complaints(ctx, func(c *risk.Complaint) {
+		if hasFreedSubject(c, now) && scan.freed[c.ID] == nil {
+			scan.freed[c.ID] = &freedComplaint{Complaint: c, foundAt: start}
+		}
+	})
+	if scan.nextScan = start.Add(20 * time.Since(start)); err == nil {
+		scan.size = size
+	}
+	return err
+}
+
+// isOwnTurn reports whether the nodes of the institution with lower ids have had their turn. A node that
+// seems to be down keeps its turn, because nodes that start together take each other for down.
+func (s *Service) isOwnTurn(since time.Time) bool {
+	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
+	earlier := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
+	return time.Since(since) >= time.Duration(1+len(earlier))*turnLength
+}
+
+// WithdrawConcededHolds withdraws the holds of a lost complaint without waiting for this node's turn.
+func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.WithdrawConcededHoldsRequest) (*apiv1.WithdrawConcededHoldsResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, withInvalidArgument(err)
+	}
+	c, err := s.readComplaint(req.Complaint)
+	if err != nil {
+		return nil, err
+	}
+	s.copySiblings(ctx)
+	found, err := s.handleComplaint(ctx, c)
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: found.conceded, Kept: found.kept, Unmatched: found.unmatched}, nil
+}
+
+// handleComplaint withdraws the holds of a lost complaint, and makes the entries about the holds that a complaint concerns.
+func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (complaintHolds, error) {
+	found, err := s.findComplaintHolds(ctx, c)
+	if err != nil {
+		return found, err
+	}
+	if slices.ContainsFunc(found.conceded, func(h *apiv1.Hold) bool { return !h.Withdrawn }) {
+		s.copyWithdrawals(ctx, found.conceded)
+		if err := s.withdrawConceded(&found); err != nil {
+			return found, err
+		}
+	}
+	// If we crash here, the next start finds the withdrawn holds again, and makes the entries.
+	return found, errors.Join(s.putComplaintEntry("holds_conceded", c, found, found.conceded), s.putComplaintEntry("holds_kept", c, found, found.kept),
+		s.putComplaintEntry("holds_unmatched", c, found, found.unmatched), s.putComplaintEntry("holds_doubted", c, found, found.doubted))
+}
+
+// copyWithdrawals copies the withdrawals that another node of the institution may have sent. The partners have them even
+// if that node is down by now.
+func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
+	if err := s.copyFrom(ctx, func(record *risk.PutNode) bool {
+		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
+	}); err != nil {
+		s.Log.Debug("holds of another node are not known yet, so a withdrawal may be sent twice", "error", err)
+	}
+}
+
+// withdrawConceded withdraws the conceded holds. It reads each hold again, because it may have changed meanwhile.
+func (s *Service) withdrawConceded(found *complaintHolds) error {
+	s.addLock.Lock()
+	defer s.addLock.Unlock()
+	var withdrawals []*apiv1.PartnerMessage
+	for _, h := range found.conceded {
+		list := s.box.Thread(h.Id, s.Institution()).Messages
+		hold := partner.HoldOf(list, s.Now().UnixMilli())
+		switch {
+		case hold == nil || !hold.Open() || hold.Withdrawn:
+		case hold.Longer != "":
+			found.kept = append(found.kept, hold.SeenBy(s.Institution()))
+		default:
+			m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: hold.Holder, What: partner.Withdraw}
+			s.setTime(m, list)
+			withdrawals = append(withdrawals, m)
+		}
+	}
+	if err := s.signAndStore(withdrawals...); err != nil {
+		return err
+	}
+	var withdrawn []*apiv1.Hold
+	for _, h := range found.conceded {
+		if now, err := s.findHold(h.Id); err == nil && now.Withdrawn {
+			withdrawn = append(withdrawn, now)
+		}
+	}
+	found.conceded = withdrawn
+	return nil
+}
+
+// putComplaintEntry makes an entry about holds that a complaint concerns. An entry that a person has closed becomes new
+// again only if more holds are found.
+func (s *Service) putComplaintEntry(kind string, c *risk.Complaint, found complaintHolds, holds []*apiv1.Hold) error {
+	if len(holds) == 0 {
+		return nil
+	}
+	return s.Inbox.Put(kind+"-"+c.ID.String(), func(e *apiv1.InboxEntry) bool {
+		if len(holds) <= int(e.Count) {
+			return false
+		}
+		e.What, e.Complaint, e.Outcome, e.Code, e.Count = kind, c.ID.String(), c.State.String(), found.code, uint32(len(holds))
+		e.Kind, e.Token = risk.KindMerchant.String(), found.merchant
+		e.Amount, e.Currency = partner.Sum(holds)
+		return true
+	})
+}

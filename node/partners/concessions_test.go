@@ -1,0 +1,106 @@
+package partners
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// fakeAnswers has the merchant of each order that the institution has checked.
+type fakeAnswers map[string][]*apiv1.AskedToken
+
+func (a fakeAnswers) answerAbout(order string) *apiv1.Decision {
+	return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: a[order]}}}
+}
+
+func (a fakeAnswers) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (found [][]*apiv1.Decision, err error) {
+	for _, order := range orders {
+		found = append(found, []*apiv1.Decision{a.answerAbout(order)})
+	}
+	return found, nil
+}
+
+func (a fakeAnswers) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
+	for order, tokens := range a {
+		if partner.SameMerchant(tokens, subject.Tokens) {
+			found = append(found, a.answerAbout(order))
+		}
+	}
+	return found, nil
+}
+
+// The member has asked for holds under the token keys 1 and 2. Then a complaint ends the listing of merchant 1, which has
+// the code 9 and a token of key 2.
+func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
+	own, listed := risk.ID{7}, merchantToken(2, 1)
+	bothKeys := []*apiv1.AskedToken{listed, merchantToken(1, 1)}
+	for name, c := range map[string]struct {
+		reporter  risk.ID
+		state     risk.ComplaintState
+		answers   fakeAnswers
+		withdrawn []string
+		entries   []string
+	}{
+		"conceded": {own, risk.Conceded, nil, []string{"same-1"}, []string{"holds_conceded 1 500", "holds_kept 1 500", "holds_unmatched 2 1000"}},
+		"overturned, with stored answers": {own, risk.Overturned, fakeAnswers{"unnamed-5": {listed}, "another order": bothKeys},
+			[]string{"old-key-6", "same-1", "unnamed-5"}, []string{"holds_conceded 3 1500", "holds_kept 1 500"}},
+		"conceded by another institution": {risk.ID{8}, risk.Conceded, nil, nil, []string{"holds_doubted 3 1500"}},
+		"not answered":                    {own, risk.Lapsed, nil, nil, []string{"holds_doubted 3 1500"}},
+		"upheld":                          {own, risk.Upheld, nil, nil, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			member := newTestMember(t)
+			ask := func(order string, code uint32, reference string, tokens ...*apiv1.AskedToken) {
+				req := &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 500, Currency: "CNY", Code: code, MerchantTokens: tokens, Reference: reference}
+				if reference != "" {
+					req.UntilMs = member.at.Add(500 * time.Hour).UnixMilli()
+				}
+				if _, err := member.AskHold(t.Context(), req); err != nil {
+					t.Fatal(err)
+				}
+			}
+			ask("same-1", 9, "", listed)
+			ask("other-code-2", 12, "", listed)
+			ask("other-merchant-3", 9, "", merchantToken(2, 2))
+			ask("court-4", 9, "court 7", listed)
+			ask("unnamed-5", 9, "")
+			ask("old-key-6", 9, "", merchantToken(1, 1))
+			member.at = member.at.Add(time.Minute)
+			complaint := &risk.Complaint{Reporter: c.reporter, State: c.state, Steps: []risk.ComplaintStep{{At: member.at.UnixMilli()}}}
+			member.at = member.at.Add(time.Minute)
+			ask("asked-afterwards-7", 9, "", listed)
+
+			member.Dial = func(*risk.PutNode) (grpc.ClientConnInterface, error) { return nil, errors.New("the node is down") }
+			member.Answers, member.ReporterID = c.answers, func() risk.ID { return own }
+			member.Listing = func(risk.ListingID) (*risk.Standing, error) {
+				return &risk.Standing{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listed.Token)}}, nil
+			}
+			for range 2 { // as after a restart
+				if _, err := member.handleComplaint(t.Context(), complaint); err != nil {
+					t.Fatal(err)
+				}
+			}
+			var withdrawn []string
+			for _, m := range member.box.Undelivered("member")["acquirer"] {
+				if m.What == partner.Withdraw {
+					withdrawn = append(withdrawn, member.box.Thread(m.About, "member").Messages[0].Orders[0])
+					if bare := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); bare.SizeVT() != len(m.Encoded) || m.AtMs == complaint.Since() {
+						t.Errorf("the partner can tell the withdrawal from one by a person: %v", m.PartnerMessage)
+					}
+				}
+			}
+			if slices.Sort(withdrawn); !slices.Equal(withdrawn, c.withdrawn) {
+				t.Errorf("withdrawn: %q, want %q", withdrawn, c.withdrawn)
+			}
+			member.wantEntries(c.entries...)
+		})
+	}
+}

@@ -1,0 +1,140 @@
+package partners
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/partner"
+)
+
+// isInGroupEntry reports whether the entries of its group stand for a hold. A hold that police or a court want for
+// longer has entries of its own.
+func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
+
+func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.Hold {
+	return slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !isWanted(h) })
+}
+
+// updateGroupEntries makes or changes the entry of a group, and the entry about the end of its holds.
+func (s *Service) updateGroupEntries(group string) error {
+	all := s.holdsOfGroup(group)
+	holds := selectHolds(all, isInGroupEntry)
+	kind, concerned := groupEntryKind(holds)
+	id, now := "holds-"+group, s.Now().UnixMilli()
+	endingErr := s.updateEndingEntry(group, holds, len(all))
+	isOld := !slices.ContainsFunc(concerned, func(h *apiv1.Hold) bool { return !endedLongAgo(h, now) })
+	if s.Inbox.Get(id) == nil && (kind == "" || isOld) {
+		return endingErr
+	}
+	return errors.Join(endingErr, s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		if kind == "" {
+			e.State, e.DueMs = inbox.Done, 0
+			e.Outcome, e.Reason = commonState(holds)
+			return false
+		}
+		formerKind, formerCount, formerOutcome := e.What, e.Count, e.Outcome
+		describeHolds(e, kind, concerned, len(all))
+		for _, h := range concerned {
+			if due := dueOf(h, kind); due != 0 {
+				e.DueMs = min(cmp.Or(e.DueMs, due), due)
+			}
+		}
+		hasNewOutcome := !concerned[0].Received && e.Outcome != formerOutcome
+		return formerKind != kind || e.Count > formerCount || hasNewOutcome || e.State == inbox.Done && partner.WaitsForAnswer(e)
+	}))
+}
+
+// groupEntryKind returns the kind of the entry of a group, and the holds that the entry is about. The kind is empty if
+// no person has to do anything. The holder sees its most urgent task. The asker is told when all holds have an answer,
+// and when all have ended.
+func groupEntryKind(holds []*apiv1.Hold) (kind string, concerned []*apiv1.Hold) {
+	if len(holds) == 0 {
+		return "", nil
+	}
+	if holds[0].Received {
+		for _, kind := range []string{"hold_asked", "hold_allowed", "hold_withdrawn"} {
+			if concerned := selectHolds(holds, func(h *apiv1.Hold) bool { return holdEntryKind(h, h.ToDo == partner.ToLookUp) == kind }); len(concerned) > 0 {
+				return kind, concerned
+			}
+		}
+		return "", nil
+	}
+	isHeld := func(h *apiv1.Hold) bool { return h.Held != 0 && h.EndedAtMs == 0 }
+	for _, step := range []struct {
+		kind    string
+		matches func(*apiv1.Hold) bool
+	}{
+		{"", func(h *apiv1.Hold) bool { return h.State == partner.Asked }},
+		{"hold_answered", func(h *apiv1.Hold) bool { return isHeld(h) && !h.Withdrawn }},
+		{"", isHeld},
+		{"hold_ended", func(h *apiv1.Hold) bool { return h.Held != 0 }},
+		{"hold_lapsed", func(h *apiv1.Hold) bool { return h.State == partner.Lapsed && !h.Withdrawn }},
+		{"hold_answered", func(h *apiv1.Hold) bool { return !h.Withdrawn }},
+	} {
+		if concerned := selectHolds(holds, step.matches); len(concerned) > 0 {
+			return step.kind, concerned
+		}
+	}
+	return "", nil
+}
+
+// commonState returns the state and the reason that all holds have. Each is empty if the holds differ in it.
+func commonState(holds []*apiv1.Hold) (state, reason string) {
+	for i, h := range holds {
+		if i == 0 {
+			state, reason = h.State, h.Reason
+		}
+		if h.State != state {
+			return "", ""
+		}
+		if h.Reason != reason {
+			reason = ""
+		}
+	}
+	return state, reason
+}
+
+// describeHolds fills in an entry about one hold, or about some holds of a group with groupSize holds.
+func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupSize int) {
+	first := holds[0]
+	e.What, e.Partner, e.Code, e.DueMs = kind, first.Partner, first.Code, 0
+	e.Amount, e.Currency = partner.Sum(holds)
+	e.Outcome, e.Reason = commonState(holds)
+	if !isInGroupEntry(first) {
+		e.Hold, e.Order = first.Id, first.Order
+		return
+	}
+	e.Group, e.GroupSize, e.Count = first.Group, uint32(groupSize), uint32(len(holds))
+	if len(first.MerchantTokens) > 0 {
+		e.Kind, e.Token = "merchant", first.MerchantTokens[0]
+	}
+}
+
+// updateEndingEntry makes the entry that says that holds end soon, and closes it when none of them does any more. about
+// is the id of the hold or of the group.
+func (s *Service) updateEndingEntry(about string, holds []*apiv1.Hold, groupSize int) error {
+	id, now := "ending-"+about, s.Now().UnixMilli()
+	// The holds of a group were placed one after the other. The first notice counts all of them, so that the entry does
+	// not become new again for each order.
+	ending := selectHolds(holds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) != 0 })
+	if !slices.ContainsFunc(ending, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) <= now }) {
+		ending = nil
+	}
+	if len(ending) == 0 && s.Inbox.Get(id) == nil {
+		return nil
+	}
+	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		if len(ending) == 0 {
+			e.State, e.DueMs, e.HoursLeft = inbox.Done, 0, 0
+			e.Outcome, e.Reason = commonState(holds)
+			return false
+		}
+		isFirstNotice := e.DueMs == 0
+		describeHolds(e, "hold_ending", ending, groupSize)
+		e.DueMs = slices.MinFunc(ending, func(a, b *apiv1.Hold) int { return cmp.Compare(a.HeldUntilMs, b.HeldUntilMs) }).HeldUntilMs
+		return isFirstNotice
+	})
+}

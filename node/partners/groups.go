@@ -1,0 +1,191 @@
+package partners
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+)
+
+// AskHolds asks for several holds, or for none if a request is wrong.
+func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*apiv1.AskHoldsResponse, error) {
+	requests, err := s.readRequests(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	s.copySiblings(ctx)
+	s.addStoredMerchants(ctx, requests...)
+	holds, err := s.requestHolds(requests)
+	if err != nil {
+		return nil, err
+	}
+	s.copySiblings(ctx) // a colleague may have asked at the same moment, at another node
+	for i, m := range requests {
+		if holds[i] != nil {
+			continue
+		}
+		if holds[i], err = s.keepOneRequest(m); err != nil {
+			return nil, err
+		}
+	}
+	return &apiv1.AskHoldsResponse{Holds: holds}, nil
+}
+
+func (s *Service) readRequests(ctx context.Context, req *apiv1.AskHoldsRequest) (requests []*apiv1.PartnerMessage, err error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, err)
+	}
+	if len(req.Holds) == 0 || len(req.Holds) > partner.MaxGroup {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("每次须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "holds: %d are given; give from 1 to %d at a time", len(req.Holds), partner.MaxGroup))
+	}
+	isNamed := map[[2]string]bool{}
+	for _, one := range req.Holds {
+		m, err := s.readRequest(ctx, one)
+		if err != nil {
+			return nil, err
+		}
+		key := [2]string{m.To, one.Order}
+		if isNamed[key] {
+			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q is named twice; remove one of the two requests", one.Order))
+		}
+		isNamed[key], requests = true, append(requests, m)
+	}
+	return requests, nil
+}
+
+// requestHolds sends requests for holds. In the place of a request that repeats an open one, the result has the open
+// hold. Its other places are nil.
+func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (open []*apiv1.Hold, err error) {
+	s.addLock.Lock()
+	defer s.addLock.Unlock()
+	open = make([]*apiv1.Hold, len(requests))
+	var fresh []*apiv1.PartnerMessage
+	for i, m := range requests {
+		if duplicates := s.findSameRequests(m); len(duplicates) > 0 {
+			if open[i], err = s.findHold(duplicates[0].Id); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		if err := s.validateNoOpenRequest(m); err != nil {
+			return nil, err
+		}
+		m.About = newThreadID()
+		s.setTime(m, nil)
+		fresh = append(fresh, m)
+	}
+	formGroups(fresh)
+	return open, s.signAndStore(fresh...)
+}
+
+// formGroups puts requests with the same partner, merchant and terms into one group, if there are several of them.
+func formGroups(requests []*apiv1.PartnerMessage) {
+	groups := map[string][]*apiv1.PartnerMessage{}
+	for _, m := range requests {
+		if len(m.MerchantTokens) > 0 && m.Reference == "" {
+			key := fmt.Sprintf("%q %x %s %d %d", m.To, m.MerchantTokens[0].Token, m.Currency, m.Code, m.Hours)
+			groups[key] = append(groups[key], m)
+		}
+	}
+	for _, members := range groups {
+		if len(members) == 1 {
+			continue
+		}
+		id := newThreadID()
+		for _, m := range members {
+			m.Group = id
+		}
+	}
+}
+
+// wasHeldBefore reports whether money of the order was held for an earlier request of the same partner. The holder
+// takes such a request out of its group until it is answered. Otherwise one answer could prolong many holds without anybody noticing.
+func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
+	for _, t := range s.box.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
+		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About
+	}) {
+		// The times of the requests are not compared, because the partner chooses them.
+		if partner.HoldOf(t.Messages, s.Now().UnixMilli()).Held > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// holdsOfGroup returns the holds of a group, as this institution sees them.
+func (s *Service) holdsOfGroup(id string) (holds []*apiv1.Hold) {
+	for _, t := range s.box.ThreadsOfGroup(id, s.Institution()) {
+		if h := s.viewHold(t); h.Group == id {
+			holds = append(holds, h)
+		}
+	}
+	return holds
+}
+
+// AnswerHoldGroup allows or refuses the waiting holds of a group. The settlement system still confirms each order.
+func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGroupRequest) (*apiv1.AnswerHoldGroupResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, err)
+	}
+	if req.Answer != partner.Allow && req.Answer != partner.Refused {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; give other answers for each order", req.Answer))
+	}
+	s.copySiblings(ctx) // a colleague may have answered at another node
+	s.addLock.Lock()
+	defer s.addLock.Unlock()
+	group := s.holdsOfGroup(req.Group)
+	holds := partner.Answerable(group, req.Answer)
+	if len(holds) == 0 {
+		return repeatedGroupAnswer(req, group)
+	}
+	if sum, currency := partner.Sum(holds); req.Count != 0 && int(req.Count) != len(holds) || req.Amount != 0 && req.Amount != sum {
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求刚刚有变化，现有 %d 笔订单待答复，合计 %s，请重新查看",
+			"group: has just changed, and now %d orders with %s wait for an answer; look at it again", len(holds), partner.Amount(sum, currency)))
+	}
+	answers := make([]*apiv1.PartnerMessage, len(holds))
+	for i, h := range holds {
+		t := s.box.Thread(h.Id, s.Institution())
+		hold, m := partner.HoldOf(t.Messages, s.Now().UnixMilli()), &apiv1.PartnerMessage{What: req.Answer, Reason: req.Reason, Words: req.Words}
+		s.setAddress(ctx, m, hold)
+		s.setTime(m, t.Messages)
+		if err := s.validateHoldMessage(hold, m, len(t.Messages)); err != nil {
+			return nil, withStatus(err)
+		}
+		answers[i] = m
+	}
+	if err := s.signAndStore(answers...); err != nil {
+		return nil, err
+	}
+	for i, h := range holds {
+		holds[i] = s.viewHold(s.box.Thread(h.Id, s.Institution()))
+	}
+	return &apiv1.AnswerHoldGroupResponse{Holds: holds}, nil
+}
+
+// repeatedGroupAnswer answers a call about a group in which no hold waits. It returns the holds that already have the
+// answer, because programs send an answer again if they got no response.
+func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold) (*apiv1.AnswerHoldGroupResponse, error) {
+	if len(group) == 0 {
+		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: there is no group %q here; see risknet inbox tail", req.Group))
+	}
+	if !group[0].Received {
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("只有持有资金的 %s 可以答复", "group: only %s can answer, because it has the money", group[0].Partner))
+	}
+	answered := slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
+		if req.Answer == partner.Allow {
+			return h.AllowedBy == "" || h.EndedAtMs != 0
+		}
+		return h.State != partner.Refused || h.Reason != cmp.Or(req.Reason, h.Reason)
+	})
+	if len(answered) == 0 {
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求中没有待答复的订单", "group: none of its orders waits for an answer; see risknet hold list --group %s", req.Group))
+	}
+	return &apiv1.AnswerHoldGroupResponse{Holds: answered}, nil
+}

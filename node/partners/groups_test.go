@@ -1,0 +1,134 @@
+package partners
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/partner"
+)
+
+func merchantToken(epoch uint32, merchant byte) *apiv1.AskedToken {
+	return &apiv1.AskedToken{Epoch: epoch, Token: bytes.Repeat([]byte{byte(epoch), merchant}, 8)}
+}
+
+// receiveGroup delivers requests about the orders and so on as one group. Their ids begin after firstID.
+func (member *testMember) receiveGroup(name string, firstID int, orders ...int) (group string, ids []string) {
+	member.t.Helper()
+	var list []*apiv1.SignedMessage
+	for _, order := range orders {
+		m := member.newMessage(order, "acquirer", partner.Ask)
+		m.About, m.Group, m.MerchantTokens = fmt.Sprintf("%032x", firstID+order), name, []*apiv1.AskedToken{merchantToken(1, 1)}
+		group, ids, list = partner.GroupOf(m), append(ids, m.About), append(list, member.signAs("acquirer", m))
+	}
+	member.deliverAs("acquirer", list...)
+	return group, ids
+}
+
+// wantEntries compares the open entries, each with its count and amount, after a tick of the node.
+func (member *testMember) wantEntries(want ...string) {
+	member.t.Helper()
+	changed, err := member.box.Tick(true)
+	if err == nil {
+		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.at.UnixMilli())...))
+	}
+	list, _ := member.inbox.After(0, inbox.Most, []string{inbox.New})
+	var got []string
+	for _, e := range list {
+		got = append(got, fmt.Sprint(e.What, " ", e.Count, " ", e.Amount))
+	}
+	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+		member.t.Fatalf("the inbox has %q, want %q (%v)", got, want, err)
+	}
+}
+
+func (member *testMember) answerGroup(req *apiv1.AnswerHoldGroupRequest) (int, error) {
+	response, err := member.AnswerHoldGroup(withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: "Li"}), req)
+	return len(response.GetHolds()), err
+}
+
+func TestGroupHasOneEntryFromRequestToEnd(t *testing.T) {
+	member := newTestMember(t)
+	group, ids := member.receiveGroup("g", 0, 1, 2)
+	member.wantEntries("hold_asked 2 1000")
+	_, more := member.receiveGroup("g", 0, 3)
+	if _, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow, Count: 2, Amount: 1000}); err == nil {
+		t.Fatal("an order is allowed that the person has not seen")
+	}
+	if _, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Refused}); err == nil {
+		t.Fatal("a group is refused without a reason")
+	}
+	member.wantEntries("hold_asked 3 1500")
+	for range 2 {
+		if n, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow, Count: 3, Amount: 1500}); n != 3 || err != nil {
+			t.Fatal(n, err)
+		}
+	}
+	member.wantEntries("hold_allowed 3 1500")
+	member.answerLater(ids[0], heldAnswer("acquirer"))
+	member.answerLater(ids[1], heldAnswer("acquirer"))
+	member.wantEntries("hold_allowed 1 500")
+	member.answerLater(more[0], &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "already_settled"})
+	member.at = member.at.Add(47 * time.Hour)
+	member.wantEntries()
+
+	member.at = member.at.Add(2 * time.Hour)
+	member.wantEntries("hold_ending 2 1000")
+	if first, err := member.findHold(ids[0]); err != nil || member.inbox.Get("ending-"+group).DueMs != first.HeldUntilMs {
+		t.Errorf("the deadline is not the end of the first hold (%v)", err)
+	}
+	member.answerLater(ids[0], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	member.wantEntries("hold_ending 1 500")
+	member.at = member.at.Add(24 * time.Hour)
+	member.wantEntries()
+}
+
+func TestGroupDoesNotProlongHolds(t *testing.T) {
+	member := newTestMember(t)
+	member.setAcceptance("acquirer", 500)
+	_, first := member.receiveGroup("first", 0, 1, 2)
+	member.answerLater(first[0], heldAnswer("acquirer"))
+	member.answerLater(first[1], heldAnswer("acquirer"))
+	member.at = member.at.Add(25 * time.Hour)
+
+	member.setAcceptance("acquirer", 500)
+	group, again := member.receiveGroup("second", 100, 1, 2, 3)
+	member.wantEntries("hold_asked 0 500", "hold_asked 0 500")
+	if n, err := member.answerGroup(&apiv1.AnswerHoldGroupRequest{Group: group, Answer: partner.Allow}); n != 1 || err != nil {
+		t.Fatal(n, err)
+	}
+	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: again[0], Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500}); err == nil {
+		t.Error("money is held again without a decision about this order")
+	}
+
+	// The same money is recorded as returned only once.
+	member.answerLater(again[0], &apiv1.AnswerHoldRequest{Answer: partner.Allow})
+	member.answerLater(again[0], heldAnswer("acquirer"))
+	if _, err := member.answerHoldAsLi(&apiv1.AnswerHoldRequest{Id: first[0], Answer: partner.Returned}); err == nil || !strings.Contains(err.Error(), again[0]) {
+		t.Errorf("money that is held again is recorded as returned: %v", err)
+	}
+	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	member.answerLater(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
+	if record := member.partnerRecord("acquirer").Received; record.Right != 1 || record.Expired != 1 {
+		t.Errorf("the record is %v", record)
+	}
+}
+
+func TestWrongRequestAmongManySendsNothing(t *testing.T) {
+	member := newTestMember(t)
+	request := func(order string, amount int64, tokens ...*apiv1.AskedToken) *apiv1.AskHoldRequest {
+		return &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: amount, Currency: "CNY", Code: 9, MerchantTokens: tokens}
+	}
+	for name, wrong := range map[string]*apiv1.AskHoldRequest{"no amount": request("A-2", 0), "the same order": request("A-1", 7), "a short token": request("A-2", 5, &apiv1.AskedToken{Token: []byte{1}})} {
+		_, err := member.AskHolds(t.Context(), &apiv1.AskHoldsRequest{Holds: []*apiv1.AskHoldRequest{request("A-1", 5), wrong}})
+		if sent := member.box.Undelivered("member"); err == nil || len(sent) > 0 {
+			t.Errorf("%s: %v, sent %v", name, err, sent)
+		}
+	}
+}

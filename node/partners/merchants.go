@@ -1,0 +1,111 @@
+package partners
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// Answers has the institution's stored answers to checks. Package answers implements it.
+type Answers interface {
+	AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) ([][]*apiv1.Decision, error)
+	NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) ([]*apiv1.Decision, error)
+}
+
+// namedMerchant returns the tokens of the merchant that a request names, or nil if it names none.
+func (s *Service) namedMerchant(ctx context.Context, req *apiv1.AskHoldRequest) ([]*apiv1.AskedToken, error) {
+	if req.Merchant == "" {
+		return partner.MerchantTokens(req.MerchantTokens), nil
+	}
+	if len(req.MerchantTokens) > 0 {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("商户号与商户令牌只能填写一项", "merchant: give either the identifier or its tokens, not both"))
+	}
+	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
+		return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("merchant: %w; send merchant_tokens", err))
+	}
+	asked, err := s.Tokenize(risk.KindMerchant, req.Merchant)
+	if err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, err)
+	}
+	var tokens []*apiv1.AskedToken
+	for _, a := range asked {
+		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(a.Epoch), Token: a.Token[:]})
+	}
+	return partner.MerchantTokens(tokens), nil
+}
+
+// addStoredMerchants adds the merchant from the stored answers to each request that names none. A hold is urgent, so
+// it is sent without its merchant if the answers cannot be read.
+func (s *Service) addStoredMerchants(ctx context.Context, requests ...*apiv1.PartnerMessage) {
+	requests = slices.DeleteFunc(slices.Clone(requests), func(m *apiv1.PartnerMessage) bool { return len(m.MerchantTokens) > 0 })
+	orders := make([]string, len(requests))
+	for i, m := range requests {
+		orders[i] = m.Orders[0]
+	}
+	merchants, err := s.findMerchants(ctx, orders)
+	if err != nil {
+		s.Log.Warn("holds are sent without their merchants, because the stored answers cannot be read", "error", err)
+	}
+	for i := range merchants {
+		requests[i].MerchantTokens = merchants[i]
+	}
+}
+
+// findMerchants returns the tokens of the merchant of each order, or nil if the stored answers do not have it.
+func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv1.AskedToken, error) {
+	merchants := make([][]*apiv1.AskedToken, len(orders))
+	if s.Answers == nil || len(orders) == 0 {
+		return merchants, nil
+	}
+	siblings, err := s.answeringSiblings()
+	if err != nil {
+		return nil, err
+	}
+	found, err := s.Answers.AnswersAbout(ctx, siblings, orders)
+	for i := range found {
+		merchants[i] = partner.MerchantOfOrder(found[i])
+	}
+	return merchants, err
+}
+
+// answeringSiblings returns the institution's other nodes, without those whose last call has failed.
+func (s *Service) answeringSiblings() ([]*risk.PutNode, error) {
+	siblings, err := s.Siblings()
+	return slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
+}
+
+// addOtherEpochs adds the tokens that a merchant has under other token keys. A token cannot be converted. But checks
+// and holds from a time with two open epochs have both tokens, so they link the two.
+func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
+	add := func(tokens []*apiv1.AskedToken) {
+		if partner.SameMerchant(merchant, tokens) {
+			merchant = partner.MerchantTokens(slices.Concat(merchant, tokens))
+		}
+	}
+	for _, h := range holds {
+		add(h.MerchantTokens)
+	}
+	if s.Answers == nil || !slices.ContainsFunc(holds, func(h *apiv1.Hold) bool {
+		return len(h.MerchantTokens) > 0 && !partner.ShareEpoch(merchant, h.MerchantTokens)
+	}) {
+		return merchant, nil
+	}
+	siblings, err := s.answeringSiblings()
+	if err != nil {
+		return nil, err
+	}
+	answers, err := s.Answers.NewestAnswersNaming(ctx, siblings, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
+	for _, answer := range answers {
+		add(partner.PaidMerchant(answer))
+	}
+	return merchant, err
+}

@@ -1,0 +1,51 @@
+package partner
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+// A group is the holds that an institution has asked for together, on orders of one merchant. Each hold still has its
+// own messages and its own state, so a node that knows no groups handles them one by one.
+
+// MaxGroup is the largest number of holds that an institution can ask for in one request.
+const MaxGroup = 2_000
+
+// GroupOf returns the id of the group of a request. It is empty if the request has no group, or has a reference of
+// police or a court, because a person reads each such document.
+//
+// The id depends on all terms that a person sees when answering the group. So a sender cannot add a hold with other
+// terms to a group, or join the group of another institution.
+func GroupOf(request *apiv1.PartnerMessage) string {
+	if request.What != Ask || request.Group == "" || request.Reference != "" {
+		return ""
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %d %d", request.Group, request.From, request.To, request.Currency, request.Code, request.Hours))
+	return hex.EncodeToString(sum[:IDBytes])
+}
+
+// Answerable returns the holds of a group that get the answer [Allow] or [Refused]. An allowed hold can still be
+// refused while no money is held.
+func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
+	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
+		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""
+	})
+}
+
+// Sum returns the sum of holds in minor units. Each hold counts with the held amount, or with the requested amount if
+// no money was held. The sum is zero if the holds have different currencies.
+func Sum(holds []*apiv1.Hold) (minor int64, currency string) {
+	for _, h := range holds {
+		if h.Currency != holds[0].Currency {
+			return 0, ""
+		}
+		minor, currency = minor+min(cmp.Or(h.Held, h.Amount), math.MaxInt64-minor), h.Currency // a partner chooses the amounts
+	}
+	return minor, currency
+}

@@ -1,0 +1,78 @@
+package partner
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+)
+
+// MaxMerchantTokens is the largest number of tokens with which a request names its merchant.
+const MaxMerchantTokens = 16
+
+// MerchantTokens returns tokens in the form that a request has: each token once, the newest epoch first, and at most
+// MaxMerchantTokens of them.
+func MerchantTokens(tokens []*apiv1.AskedToken) (list []*apiv1.AskedToken) {
+	for _, t := range tokens {
+		if one := []*apiv1.AskedToken{{Epoch: t.GetEpoch(), Token: t.GetToken()}}; !SameMerchant(list, one) {
+			list = append(list, one...)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b *apiv1.AskedToken) int { return cmp.Compare(b.Epoch, a.Epoch) })
+	return list[:min(len(list), MaxMerchantTokens)]
+}
+
+// SameMerchant reports whether two lists have a token in common.
+func SameMerchant(a, b []*apiv1.AskedToken) bool {
+	return slices.ContainsFunc(a, func(x *apiv1.AskedToken) bool {
+		return slices.ContainsFunc(b, func(y *apiv1.AskedToken) bool { return bytes.Equal(x.Token, y.Token) })
+	})
+}
+
+// ShareEpoch reports whether two lists have tokens of the same token key. Only then do different tokens show that the
+// merchants are different.
+func ShareEpoch(a, b []*apiv1.AskedToken) bool {
+	return slices.ContainsFunc(a, func(x *apiv1.AskedToken) bool {
+		return slices.ContainsFunc(b, func(y *apiv1.AskedToken) bool { return x.Epoch == y.Epoch })
+	})
+}
+
+// PaidMerchant returns the tokens of the merchant that was paid, according to a stored answer. It returns nil unless
+// the answer names exactly one such merchant.
+func PaidMerchant(answer *apiv1.Decision) (tokens []*apiv1.AskedToken) {
+	isMerchant := func(s *apiv1.Subject) bool { return s.Kind == risk.KindMerchant.String() && len(s.Tokens) > 0 }
+	hasPayee := slices.ContainsFunc(answer.Subjects, func(s *apiv1.Subject) bool { return isMerchant(s) && s.Role == risk.RolePayee.String() })
+	for _, s := range answer.Subjects {
+		if !isMerchant(s) || s.Role == risk.RolePayer.String() || hasPayee && s.Role != risk.RolePayee.String() {
+			continue
+		}
+		if tokens != nil && !SameMerchant(tokens, s.Tokens) {
+			return nil
+		}
+		tokens = MerchantTokens(s.Tokens)
+	}
+	return tokens
+}
+
+// MerchantOfOrder returns the tokens of the merchant in the stored answers about one order. It returns nil if the
+// answers name different merchants, because several payments can have the same number.
+func MerchantOfOrder(answers []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
+	for _, answer := range answers {
+		paid := PaidMerchant(answer)
+		if ShareEpoch(tokens, paid) && !SameMerchant(tokens, paid) {
+			return nil
+		}
+		tokens = MerchantTokens(append(tokens, paid...))
+	}
+	return tokens
+}
+
+func validateMerchant(tokens []*apiv1.AskedToken) error {
+	if len(tokens) > MaxMerchantTokens || slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return len(t.GetToken()) != len(risk.Token{}) }) {
+		return bilingual.Errorf("商户令牌无效：最多 %d 个，每个 %d 字节", "merchant_tokens: give at most %d tokens of %d bytes each", MaxMerchantTokens, len(risk.Token{}))
+	}
+	return nil
+}
