@@ -2,11 +2,9 @@ package client
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -17,7 +15,7 @@ import (
 // to support them. A hold asks another institution to delay paying out an order.
 func partnerCall[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	response, err := query(ctx, c, call)
-	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
+	if isUnimplemented(err) {
 		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node knows no holds and warnings; update it")
 	}
 	return response, err
@@ -41,12 +39,10 @@ func OrderNumber(text string) (string, error) {
 // AskHold asks another institution to hold the money of an order. Repeating the request returns the
 // same hold.
 func (c *Client) AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
-	number, err := OrderNumber(request.Order)
+	request, err := c.prepareHoldRequest(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	request = proto.CloneOf(request)
-	request.Order = number
 	return partnerCall(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.Hold, error) {
 		return apiv1.NewHoldsClient(conn).AskHold(ctx, request)
 	})

@@ -41,6 +41,14 @@ var partnersInChinese = map[string]string{
 	// Forms
 	"Allow":    "批准止付",
 	"Allow it": "批准",
+	"You have asked %s to hold these orders of one merchant together: %d.":                                                                                    "本机构请求%s批量止付同一商户的 %d 笔订单。",
+	"%s has asked you to hold these orders of one merchant together: %d.":                                                                                     "%s请求批量止付同一商户的 %d 笔订单。",
+	"If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.": "一经批准，结算系统止付最多 %s，最长 %d 小时，并逐笔确认；止付期间商户无法收到这些资金。",
+	"Allow all %d":  "全部批准（%d 笔）",
+	"Refuse all %d": "全部拒绝（%d 笔）",
+	"The hold has ended. Press this only if the whole amount has gone back to the payer since.": "止付已结束。仅在此后资金已全额退回付款人时登记。",
+	"Merchant: %s. The partner gets only its token.":                                            "商户：%s。对方只会收到其令牌。",
+
 	"If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.": "一经批准，结算系统立即止付最多 %s（订单 %s），%s；止付期间商户无法收到该笔资金。如未接入结算系统，请自行止付后在本页面登记。",
 	"Police or a court want the money held until %s. Reference: %s": "公安机关或法院要求止付至 %s，文书编号：%s",
 	"Refuse": "拒绝止付",

@@ -79,6 +79,11 @@ var entryKinds = []entryKind{
 	{"hold_longer", holdTopic, phrase{"Police or a court want a hold for longer", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds for longer", "公安或法院要求延长 %d 笔止付"}, decideButton, within3Hours, true, true},
 	{"hold_allowed", holdTopic, phrase{"A hold was allowed: hold the money, then confirm it", "已批准止付：请止付资金并登记"}, phrase{"%d holds were allowed: hold the money, then confirm it", "已批准 %d 笔止付：请止付资金并登记"}, openButton, within3Hours, true, true},
 	{"hold_withdrawn", holdTopic, phrase{"A hold is not needed any more: release the money", "对方已撤回止付：请解除止付"}, phrase{"%d holds are not needed any more: release the money", "对方已撤回 %d 笔止付：请解除止付"}, openButton, within3Hours, true, true},
+	{"hold_ending", holdTopic, phrase{"A hold ends soon", "止付即将到期"}, phrase{"%d holds end soon", "%d 笔止付即将到期"}, lookButton, within12Hours, true, false},
+	{"holds_doubted", holdTopic, phrase{"A merchant was cleared: look at your holds", "商户的名单记录已解除：请复核止付请求"}, phrase{"%d merchants were cleared: look at your holds", "%d 家商户的名单记录已解除：请复核止付请求"}, lookButton, within3Hours, true, false},
+	{"holds_kept", holdTopic, phrase{"Holds stay for police or a court after a lost complaint", "异议成立，凭文书的止付未撤回"}, phrase{"Holds stay for police or a court after %d lost complaints", "%d 起异议成立，凭文书的止付未撤回"}, lookButton, within3Hours, true, false},
+	{"holds_unmatched", holdTopic, phrase{"Holds may belong to a lost complaint", "部分止付可能涉及已成立的异议"}, phrase{"Holds may belong to %d lost complaints", "部分止付可能涉及 %d 起已成立的异议"}, lookButton, within3Hours, true, false},
+	{"holds_conceded", holdTopic, phrase{"Holds were withdrawn after a lost complaint", "异议成立，止付请求已撤回"}, phrase{"Holds were withdrawn after %d lost complaints", "%d 起异议成立，止付请求已撤回"}, lookButton, within7Days, true, false},
 	{"payments_passed", lookBackTopic, phrase{"%d payments passed before the payee was listed", "收款方被列入名单前已通过 %d 笔交易"}, phrase{"%d payees were listed after payments had passed", "%d 个收款方在交易通过后被列入名单"}, lookButton, within3Hours, false, true},
 	{"warning_received", warningTopic, phrase{"A partner warns of %d orders", "合作机构提示风险订单 %d 笔"}, phrase{"%d warnings of partners wait for an answer", "%d 份合作机构风险通知待答复"}, answerButton, within12Hours, true, false},
 	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that its customers have not paid", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that their customers have not paid", "%d 家合作机构请求止付的订单并非其客户支付"}, lookButton, within12Hours, false, false},
@@ -140,6 +145,9 @@ func (l locale) describeEntry(e *apiv1.InboxEntry) string {
 	n := max(1, int(e.Count))
 	if e.What == "payments_passed" || e.What == "payments_can_go_on" {
 		n = int(e.Payments)
+	}
+	if e.Group != "" && n > 1 {
+		return l.withCount(lookupEntryKind(e.What).several, n)
 	}
 	return l.withCount(lookupEntryKind(e.What).single, n)
 }

@@ -42,6 +42,8 @@ type holdView struct {
 	Merchant string // page of its merchant
 	Number   string // identifier of the merchant, if the console remembers it
 	Listed   bool   // the merchant was listed when the payment was checked
+
+	GroupPage string // page of its group; empty if it has none
 }
 
 // partnerStep is a message that one side has sent to the other about a hold or a warning.
@@ -133,6 +135,13 @@ func (c *Console) holdViewOf(v *visit, hold *apiv1.Hold, values url.Values) (pag
 			page.Again = pageURL("holds/ask", repeatedRequest(hold))
 		}
 	}
+	if hold.Group != "" {
+		page.GroupPage = holdGroupURL(hold.Group)
+	}
+	if len(hold.MerchantTokens) > 0 {
+		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
+		page.Merchant, page.Number = subjectURL(merchant), c.identifiers.lookup(merchant)
+	}
 	c.addPayment(v, page)
 	return page, nil
 }
@@ -146,7 +155,7 @@ func (c *Console) addPayment(v *visit, page *holdView) {
 	}
 	page.Payment = "decisions/" + answers[0].Id
 	for i, s := range answers[0].Subjects {
-		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 {
+		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 && (len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
 			page.Merchant, page.Number = subjectURL(s), c.identifiers.lookup(s)
 			page.Listed = slices.ContainsFunc(answers[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
 			return

@@ -48,6 +48,11 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 		forms = append(forms, holdForm{Act: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
 			Fields: l.fieldsOf(partner.Refused, values, field{Name: "words", Label: "Words for the partner"})})
 	}
+	if partner.WentToMerchant(hold) {
+		forms = append(forms, holdForm{Act: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
+			Explanation: l.translate("The hold has ended. Press this only if the whole amount has gone back to the payer since."),
+			Fields:      l.fieldsOf(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
+	}
 	if fields.IsHeld(hold) {
 		forms = append(forms,
 			holdForm{Act: partner.Released, Title: l.translate("Release the money"), Explanation: l.translate("Press this when the merchant can have the money."), Button: l.translate("It is released"),

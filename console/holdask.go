@@ -85,6 +85,9 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 func (l locale) requestSummary(in *apiv1.AskHoldRequest) []string {
 	texts := []string{l.translate("%s is asked to hold %s of order %s.", in.Partner, partner.Amount(in.Amount, in.Currency), in.Order),
 		l.translate("Risk type: %s", cmp.Or(l.riskType(in.Code), strconv.Itoa(int(in.Code))))}
+	if in.Merchant != "" {
+		texts = append(texts, l.translate("Merchant: %s. The partner gets only its token.", in.Merchant))
+	}
 	if in.Words != "" {
 		texts = append(texts, l.translate("Words for the partner: %s", in.Words))
 	}

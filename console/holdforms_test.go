@@ -69,6 +69,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				for _, message := range []*apiv1.PartnerMessage{allow(), heldMessage(), newAnswer(partner.Refused, "no_balance"), newAnswer(partner.Released, "cleared"), newAnswer(partner.Returned, ""), newAnswer(partner.Withdraw, ""), extendMessage()} {
 					h := partner.HoldOf(tc.steps, now)
 					message.From, message.To, message.AtMs = institution, map[string]string{"acquirer": "wallet", "wallet": "acquirer"}[institution], now
+					message.Late = message.What == partner.Returned && partner.WentToMerchant(&h.Hold) // as the node sets it
 					if message.What == partner.Extend {
 						message.UntilMs = 200 * hour
 					}

@@ -46,10 +46,11 @@ type holdsView struct {
 	Filter  []field
 	Choices []kindChoice
 	Rows    []openRow
-	Open    *holdView // the hold whose details are beside the list
-	Waiting int       // holds that wait for a decision here
-	Partly  bool      // there are more holds than were read
-	CanAsk  bool      // the person is allowed to ask for holds
+	Open    *holdView      // the hold whose details are beside the list
+	Group   *holdGroupView // nil unless the address names a group
+	Waiting int            // holds that wait for a decision here
+	Partly  bool           // there are more holds than were read
+	CanAsk  bool           // the person is allowed to ask for holds
 	Sheet   string
 	Fault   *errorView
 	// Filtered is set if the address names a filter.
@@ -99,7 +100,8 @@ func (c *Console) holds(v *visit) (list []*apiv1.Hold, isPartial bool, err error
 		return nil, false, err
 	}
 	request := &apiv1.ListHoldsRequest{States: allowedStates(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
-		Direction: query.Get("direction"), Order: strings.TrimSpace(query.Get("order")), NewestFirst: true}
+		Direction: query.Get("direction"), Order: strings.TrimSpace(query.Get("order")), NewestFirst: true,
+		Group: query.Get("group"), Complaint: query.Get("complaint")}
 	if request.Order != "" && query.Get("state") == "" { // a search for one order also finds closed holds
 		request.States = nil
 	}
@@ -192,9 +194,13 @@ func (v *visit) chooseHolds(list []*apiv1.Hold) (choices []kindChoice, chosen []
 
 var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be left out")
 
-func (c *Console) holdsPage(v *visit) error {
+func (c *Console) holdsPage(v *visit) error { return c.showHolds(v, url.Values{}, nil) }
+
+// showHolds shows the list of holds. groupFault is the error of an answer to a group, whose form still has the person's
+// entries.
+func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error {
 	query := v.URL.Query()
-	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
+	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
 	var err error
 	if page.Filter, err = c.partnerFilter(v, fields.HoldStates); err != nil {
 		return err
@@ -214,11 +220,18 @@ func (c *Console) holdsPage(v *visit) error {
 	}
 	if err == nil {
 		list = list[page.from:page.to]
+	}
+	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page has only the buttons for all orders
 		page.Open, err = c.openHold(v, query.Get("open"), list)
+	}
+	if err == nil {
+		page.Group, err = c.holdGroupViewOf(v, query.Get("group"), values)
 	}
 	status := http.StatusOK
 	if err != nil {
 		status, page.Fault, list = httpStatus(err), v.explainError(err), nil
+	} else if groupFault != nil {
+		status, page.Fault = httpStatus(groupFault), v.explainError(groupFault)
 	}
 	for _, h := range list {
 		query.Set("open", h.Id)
@@ -252,5 +265,5 @@ func (c *Console) holdsCSV(v *visit) error {
 		return err
 	}
 	return v.sendCSV("holds", fields.Hold.Sheet(list, v.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
-		"reference", "answer_words", "ended_at", "waits"))
+		"reference", "answer_words", "ended_at", "waits", "returned_at"))
 }

@@ -143,6 +143,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
+		case explain.IsAboutComplaintHolds(e): // its words say how the complaint has ended
 		case e.Product != "":
 			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + v.word(e.Outcome))
 		case e.Outcome != "":
@@ -157,7 +158,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 
 // entryTitle returns the title of an entry in the inbox.
 func (l locale) entryTitle(e *apiv1.InboxEntry) string {
-	if lookupEntryKind(e.What).topic == escrowTopic {
+	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
 		return l.describeEntry(e)
 	}
 	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {
@@ -173,6 +174,8 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return "escrows/" + e.Escrow
 	case e.Partner != "":
 		return partnerLink(e)
+	case explain.IsAboutComplaintHolds(e):
+		return pageURL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
 	case e.Complaint != "":
 		return "complaints/" + e.Complaint
 	case e.What == "payments_passed" && e.UndoTo > 0: // of a whole import

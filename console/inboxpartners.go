@@ -25,6 +25,8 @@ func partnerLink(e *apiv1.InboxEntry) string {
 	switch {
 	case e.Hold != "":
 		return "holds/" + e.Hold
+	case e.Group != "":
+		return holdGroupURL(e.Group)
 	case e.Warning != "":
 		return "warnings/" + e.Warning
 	case e.What == "holds_not_theirs":
@@ -53,12 +55,12 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	switch {
 	case entry.Warning != "" && entry.Count > 1:
 		about = append(about, l.translate("and more orders: %d", entry.Count-1))
-	case entry.Warning == "" && entry.Count != 0:
+	case entry.Warning == "" && entry.Group == "" && entry.Count != 0:
 		about = append(about, l.translate("requests: %d", entry.Count))
 	}
 	entry.About = strings.Join(about, l.either(", ", "，"))
 	switch {
-	case entry.Hold != "":
+	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
 		if entry.Ended = l.format(fields.HoldStates.Text(entry.Outcome)); canLapse(entry.InboxEntry) && entry.What == "hold_allowed" {
 			entry.Ended = l.format(fields.AllowedHoldState)
 		}
@@ -75,7 +77,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	case entry.DueMs == 0:
 	case canLapse(entry.InboxEntry):
 		entry.Due = l.translate("answer by %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
-	case entry.Hold != "":
+	case entry.Hold != "", entry.Group != "":
 		entry.Due = l.translate("held until %s", l.dayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	}
 }

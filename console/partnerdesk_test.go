@@ -30,7 +30,7 @@ func (n *fakePartnerData) record(in proto.Message) error {
 func (n *fakePartnerData) Holds(_ context.Context, filter *apiv1.ListHoldsRequest, each func(*apiv1.Hold) error) error {
 	n.holdFilter = filter
 	for _, hold := range n.holds {
-		if filter.Id != "" && filter.Id != hold.Id {
+		if filter.Id != "" && filter.Id != hold.Id || filter.Group != "" && filter.Group != hold.Group {
 			continue
 		}
 		if err := each(hold); err != nil {
@@ -50,6 +50,10 @@ func (n *fakePartnerData) ChangeHold(_ context.Context, in *apiv1.ChangeHoldRequ
 
 func (n *fakePartnerData) AnswerHold(_ context.Context, in *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
 	return n.holds[0], n.record(in)
+}
+
+func (n *fakePartnerData) AnswerHoldGroup(_ context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error) {
+	return n.holds, n.record(in)
 }
 
 func (n *fakePartnerData) HoldNotice(_ context.Context, in *apiv1.GetHoldNoticeRequest) (string, error) {

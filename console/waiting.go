@@ -32,9 +32,9 @@ type waitingRow struct {
 }
 
 // entryDeadline returns an inbox entry's deadline, or zero if it has none. For some entries about
-// holds, DueMs is merely the end of the hold and not a deadline for the user.
+// holds, DueMs is merely the end of the hold and not a deadline for the user, unless that end is near.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
-	if e.Hold != "" && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" {
+	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
 	}
 	return e.DueMs
@@ -153,6 +153,11 @@ func (l locale) joinWords(words ...string) string {
 // other entries of that kind have their own rows, so the text starts with "Others".
 func (v *visit) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainder bool, now time.Time) waitingRow {
 	l, row, n := v.locale, v.newWaitingRow(entries[0], now), len(entries)
+	for _, entry := range entries {
+		if entry.Group != "" {
+			n += int(entry.Count) - 1
+		}
+	}
 	row.Text, row.Do = l.withCount(lookupEntryKind(entries[0].What).several, n), l.either("All", "全部")
 	if entries[0].What == "payments_passed" {
 		row.Text, row.Link = v.passedPaymentsText(entries), v.link("alerts")

@@ -25,6 +25,9 @@ var lossReasons = map[string]Text{
 // Entry explains an entry of the inbox: why it is there, and what to do. It returns nothing if the
 // name of the entry explains enough.
 func Entry(e *apiv1.InboxEntry) (list []Text) {
+	if list = holdEntry(e); list != nil {
+		return list
+	}
 	isDone := e.State == "done"
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):

@@ -34,6 +34,8 @@ var HoldRequestForm = Form[askRequest]{
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
 		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(in askRequest) *int64 { return &in.Amount }, askRequest.GetCurrency)},
 	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(in askRequest) *uint32 { return &in.Code })},
+	{Field: listfile.Field{Name: "merchant"}, English: "Merchant, if you know it", Chinese: "商户号（选填）", Example: "0102/4711",
+		Flag: "the merchant's `identifier`, as in a check; the partner gets only its token", Set: func(in askRequest, text string) error { in.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
 		English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(in askRequest) *string { return &in.Words })},
 	{Field: listfile.Field{Name: "hours"}, English: "Hours, 72 at most", Chinese: "止付时长（小时，最多 72）", Type: "number", Default: "72", Flag: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(in askRequest) *uint32 { return &in.Hours })},

@@ -1,6 +1,8 @@
 package fields
 
 import (
+	"encoding/hex"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/partner"
@@ -36,6 +38,10 @@ var Hold = Table[hold]{
 	{"allowed_by", IfSet, "", "", plainValue(hold.GetAllowedBy)},
 	{"ended_at", IfSet, "Ended on", "办结时间", timeValue(hold.GetEndedAtMs)},
 	{"longer", IfSet, "", "", plainValue(hold.GetLonger)}, // request for a later end: asked, granted or refused
+	{"merchant_token", IfSet, "", "", plainValue(merchantToken)},
+	{"group", IfSet, "", "", plainValue(hold.GetGroup)},
+	{"returned_at", IfSet, "Returned after the end, on", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
+	{"ended_as", IfSet, "", "", plainValue(hold.GetEndedAs)}, // before that return: expired or released
 	{"next", Never, "Next step", "下一步", func(h hold) Value { text, _ := NextStep(h); return Value{Text: text} }},
 	{"by_when", Never, "By when", "截止时间", timeValue(func(h hold) int64 { _, until := NextStep(h); return until })},
 }
@@ -54,7 +60,18 @@ var (
 // AllowedHoldState is the label of a hold that this institution has allowed, and whose money is not held yet.
 var AllowedHoldState = explain.Say("Allowed, not held yet", "已批准，尚未止付")
 
+// merchantToken returns the newest token of the merchant in hex, or an empty text if the merchant is not known.
+func merchantToken(h hold) string {
+	if len(h.MerchantTokens) == 0 {
+		return ""
+	}
+	return hex.EncodeToString(h.MerchantTokens[0].Token)
+}
+
 func holdState(h hold) Value {
+	if h.ReturnedAtMs != 0 {
+		return Value{h.State, explain.Say("Returned to the payer after the end of the hold", "止付结束后已退回付款人")}
+	}
 	if h.State == partner.Asked && h.ToDo == partner.ToHold {
 		return Value{h.State, AllowedHoldState}
 	}

@@ -51,6 +51,7 @@ func TestMerchantOfOrderIsNeverGuessed(t *testing.T) {
 		"two phases of one payment":     {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("other", testToken(1, 1))}, 1},
 		"a new key between the phases":  {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(2, 1), testToken(1, 1))}, 2},
 		"two payments with one number":  {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(1, 2))}, 0},
+		"two keys without a link":       {[]*apiv1.Decision{answer("payee", testToken(1, 1)), answer("payee", testToken(2, 2))}, 0},
 		"a refund that a merchant pays": {[]*apiv1.Decision{answer("payer", testToken(1, 1))}, 0},
 	} {
 		if got := MerchantOfOrder(c.answers); len(got) != c.tokens {

@@ -58,11 +58,11 @@ func PaidMerchant(answer *apiv1.Decision) (tokens []*apiv1.AskedToken) {
 }
 
 // MerchantOfOrder returns the tokens of the merchant in the stored answers about one order. It returns nil if the
-// answers name different merchants, because several payments can have the same number.
+// answers may name different merchants, because several payments can have the same number.
 func MerchantOfOrder(answers []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	for _, answer := range answers {
 		paid := PaidMerchant(answer)
-		if ShareEpoch(tokens, paid) && !SameMerchant(tokens, paid) {
+		if tokens != nil && paid != nil && !SameMerchant(tokens, paid) {
 			return nil
 		}
 		tokens = MerchantTokens(append(tokens, paid...))

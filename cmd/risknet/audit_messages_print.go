@@ -43,6 +43,7 @@ type partnerMessageJSON struct {
 	PaidBy      string `json:"paid_by,omitempty"`
 	OrderAmount int64  `json:"order_amount,omitempty"`
 	Reason      string `json:"reason,omitempty"`
+	Late        bool   `json:"late,omitempty"` // the money was returned after the end of the hold
 	Words       string `json:"words,omitempty"`
 	SHA256      string `json:"sha256"`
 	SignedBy    string `json:"signed_by,omitempty"`
@@ -77,7 +78,7 @@ func correspondenceOf(c *audit.Correspondence) correspondenceJSON {
 
 func partnerMessageOf(m *audit.ProvenMessage) partnerMessageJSON {
 	message := partnerMessageJSON{At: timeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: timeText(m.UntilMs), Ref: m.Reference,
-		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Words: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
+		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Words: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
 	if !m.Received.IsZero() {
 		message.Received = timeText(m.Received.UnixMilli())
 	}
@@ -130,6 +131,9 @@ func (c correspondenceJSON) messageNames() string {
 // description describes a message, without the note that a person wrote.
 func (m *partnerMessageJSON) description(currency string) string {
 	text := strings.ReplaceAll(m.What, "_", " ")
+	if m.Late {
+		text += " after the end of the hold"
+	}
 	if m.Amount != 0 {
 		text += " " + partner.Amount(m.Amount, currency)
 	}

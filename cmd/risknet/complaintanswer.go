@@ -19,6 +19,8 @@ type answeredComplaint struct {
 	ID      string `json:"id"`
 	State   string `json:"state"`
 	Refusal string `json:"refusal,omitempty"`
+
+	Holds *concededHoldsJSON `json:"holds,omitempty"`
 }
 
 // answerCommand answers several complaints in the same way.
@@ -82,6 +84,7 @@ func (j answeredComplaintsJSON) print(w io.Writer) {
 			continue
 		}
 		fmt.Fprintf(w, "%s: %s\n", answer.ID, answer.State)
+		answer.Holds.print(w, answer.ID)
 	}
 }
 
@@ -99,7 +102,8 @@ func newComplaintAnswerCommand() *cobra.Command {
 		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing only
 asks for a verification from then on, and ends 14 days later. An import is no answer.
 
-  --concede         the listing was wrong, and ends. It counts as one error of your reports, late as two
+  --concede         the listing was wrong, and ends. It counts as one error of your reports, late as two.
+                    Your node withdraws your holds on the merchant's orders with the same risk type
   --confirm BASIS   the listing is right, and the hub decides. BASIS is identity_checked, facts_checked,
                     with_police or not_cured
   --ask-papers      you need documents. This stops the clock once, for 7 days at most

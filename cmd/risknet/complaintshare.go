@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
 )
 
 // textSharer encrypts the texts of complaints again, for further readers or for newer keys.
@@ -142,12 +144,16 @@ func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, lis
 		return err
 	}
 	out, refused := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
+	var holdsErr error // after an error, the node is not asked about further complaints
 	for _, act := range acts {
 		answer := answeredComplaint{ID: act.Complaint.String(), Refusal: act.Refusal}
 		if answer.Refusal != "" {
 			refused++
 		} else if current, err := c.Complaint(cmd.Context(), answer.ID, size); err == nil {
 			answer.State = current.State
+		}
+		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(list, func(a client.Answering) bool { return a.Act == risk.Concede }) {
+			answer.Holds, holdsErr = withdrawConcededHolds(cmd, c, answer.ID)
 		}
 		out.Complaints = append(out.Complaints, answer)
 	}

@@ -22,8 +22,9 @@ import (
 func newHoldCommand() *cobra.Command {
 	return newNoun("hold", "Ask another institution to hold the money of an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
-		newHoldAllowCommand(), newHoldPlaceCommand(), newHoldRefuseCommand(), newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
-		newHoldWithdrawCommand(), newHoldExtendCommand())
+		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
+		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
+		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand())
 }
 
 func direction(received bool) string {
@@ -45,6 +46,9 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 	fmt.Fprintf(w, "  why: %s\n", reasonText(h.Code, h.Words))
 	if h.Reference != "" {
 		fmt.Fprintf(w, "  reference %s, until %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
+	}
+	if h.Group != "" {
+		fmt.Fprintf(w, "  with other orders of the merchant: group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
 		fmt.Fprintf(w, "  answer: %s\n", oneLine(h.AnswerWords))
@@ -95,6 +99,8 @@ func holdState(h *apiv1.Hold) string {
 		return "asked, answer due by " + localTimeIfSet(h.AnswerByMs)
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
 		return fmt.Sprintf("%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
+	case h.ReturnedAtMs != 0:
+		return fmt.Sprintf("returned at %s, after it was %s at %s", localTimeIfSet(h.ReturnedAtMs), h.EndedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
 		return "withdrawn at " + localTimeIfSet(h.EndedAtMs)
 	}
@@ -140,6 +146,8 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	flags.BoolVar(&f.sent, "sent", false, "only your own requests")
 	flags.StringVar(&f.filter.Partner, "partner", "", "only with this `institution`")
 	flags.StringVar(&f.filter.Order, "order", "", "only of the order with this `number`")
+	flags.StringVar(&f.filter.Group, "group", "", "only of the group with this `id`")
+	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds that the end of the complaint with this `id` concerns")
 	flags.StringSliceVar(&f.filter.States, "state", nil, "only in this `state`: "+strings.Join(partner.HoldStates, ", "))
 	flags.BoolVar(&f.filter.ToDo, "to-do", false, "only holds for which your settlement system has something to do")
 	flags.Uint64Var(&f.filter.After, "after", 0, "begin after the hold with this `cursor`")

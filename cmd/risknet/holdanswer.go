@@ -70,7 +70,8 @@ The system reads this from risknet hold watch, holds the money and confirms it. 
 system, hold the money and confirm it yourself: risknet hold place.
 
 If you name several holds, one that cannot be allowed does not affect the others. risknet partner
-accept sets which holds need no person.`, "  risknet hold allow "+exampleHold, answerWithoutFlags(partner.Allow))
+accept sets which holds need no person. --group allows all waiting orders of one merchant that the
+partner has asked for together.`, "  risknet hold allow "+exampleHold+"\n  risknet hold allow --group "+exampleHold, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
@@ -114,7 +115,8 @@ refunded the payer, the suspicion was cleared, or a court has decided so.`,
 }
 
 func newHoldReturnCommand() *cobra.Command {
-	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", "Confirm that the held money went back to the payer. This ends the hold, and shows that the partner's request was right.",
+	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold, and shows that the partner's
+request was right. You can also record it after the hold has expired or was released.`,
 		"  risknet hold return "+exampleHold, answerWithoutFlags(partner.Returned))
 }
 

@@ -58,6 +58,8 @@ type holdDefaults struct {
 	texts fields.Texts
 	money amountFlags
 	types *typeReader
+	// unreadMerchants is the number of lines whose cell for the merchant is no identifier.
+	unreadMerchants int
 }
 
 // request makes a request for a hold from the texts for one order. It returns an error if a text is
@@ -101,7 +103,7 @@ func validateNote(note string) error {
 }
 
 func newHoldAskCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE", Short: "Ask the institution that has the money of an order to hold it",
+	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME", Short: "Ask the institution that has the money of an order to hold it",
 		Long: `Ask the institution that has the money of an order to hold it. The order must have been paid by
 one of your customers. The partner decides within two hours; without an answer, the request
 lapses.
@@ -110,10 +112,14 @@ Money is held for 72 hours at most, so that the payer can go to the police. For 
 give the reference of police or a court with --reference and --until, here or later with risknet
 hold extend. If you ask again for the same order, you get the existing hold.
 
-` + holdFileHelp,
+Name the merchant with --merchant; otherwise your node looks for it in your stored answers about the
+order. If you lose a complaint about this merchant, your node withdraws the hold.
+
+` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
-			"  risknet hold ask --file orders.csv --partner member-2 --currency CNY --code 12", Args: cobra.MaximumNArgs(1)}
-	f := &holdFile{}
+			"  risknet hold ask --file orders.csv --partner member-2 --currency CNY --code 12\n" +
+			"  risknet hold ask --merchant 0102/4711 --since 30d --partner member-2 --code 9", Args: cobra.MaximumNArgs(1)}
+	f, stored := &holdFile{}, addStoredOrdersFlags(cmd)
 	amount, code := addMoneyFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
 	cmd.Flags().StringVar(&f.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
@@ -124,6 +130,12 @@ hold extend. If you ask again for the same order, you get the existing hold.
 			return err
 		}
 		defaults.texts["code"] = code.text
+		if err := stored.refuseUnusedFlags(len(args) == 1 || f.path != ""); err != nil {
+			return err
+		}
+		if stored.since != "" {
+			return stored.requestHolds(cmd, defaults)
+		}
 		if (len(args) == 1) == (f.path != "") {
 			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: give the number of one order, or a --file of several")
 		}
@@ -148,17 +160,28 @@ hold extend. If you ask again for the same order, you get the existing hold.
 			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
 				return nil, err
 			}
-			hold, err := c.AskHold(cmd.Context(), in)
+			holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{in})
 			if err != nil {
 				return nil, err
 			}
-			if err := awaitDelivery(cmd.Context(), c, []*apiv1.Hold{hold}); err != nil {
+			hold := holds[0]
+			if in.Merchant != "" && len(hold.MerchantTokens) == 0 {
+				noteLostMerchants(cmd, 1)
+			}
+			if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
 				note(cmd, "whether %s has the request is not known: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
 			}
 			return hold, nil
 		})
 	}
 	return cmd
+}
+
+// noteLostMerchants says that holds lack the merchant that the person has named.
+func noteLostMerchants(cmd *cobra.Command, count int) {
+	if count > 0 {
+		note(cmd, "the merchant is not recorded for %s, because the request was made before without it, or your node is of an older release", countText(count, "hold"))
+	}
 }
 
 // changeHold sends a request about one hold, and prints the hold that the node returns.

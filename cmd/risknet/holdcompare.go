@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -25,12 +26,8 @@ func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, line
 	if err != nil {
 		return nil, err
 	}
-	requests := map[[2]string][]*apiv1.Hold{}
-	if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Direction: "sent"}, func(h *apiv1.Hold) error {
-		key := [2]string{h.Partner, h.Order}
-		requests[key] = append(requests[key], h)
-		return nil
-	}); err != nil {
+	requests, err := readSentHolds(ctx, c)
+	if err != nil {
 		return nil, err
 	}
 	for i := range lines {
@@ -50,6 +47,16 @@ func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, line
 		}
 	}
 	return faults, nil
+}
+
+// readSentHolds returns the holds that the institution has asked for, by partner and order.
+func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv1.Hold, error) {
+	requests := map[[2]string][]*apiv1.Hold{}
+	return requests, c.Holds(ctx, &apiv1.ListHoldsRequest{Direction: "sent"}, func(h *apiv1.Hold) error {
+		key := [2]string{h.Partner, h.Order}
+		requests[key] = append(requests[key], h)
+		return nil
+	})
 }
 
 // compareImportance compares two requests about one order. The most important request decides whether a new one is
@@ -128,22 +135,9 @@ func (l *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 }
 
 // askHolds sends the new requests, and prints the state of all requests.
-func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) (err error) {
-	holds, sent := []*apiv1.Hold{}, sentHolds{}
-	m := newMeter(cmd, "holds", int64(len(lines)))
-	for _, l := range lines {
-		h := l.coveredBy
-		if h == nil {
-			if h, err = c.AskHold(cmd.Context(), l.request); err != nil {
-				err = fmt.Errorf("line %d: %w; run the command again for the other lines; it does not repeat the %s that were sent", l.number, err, countText(len(sent.requests), "request"))
-				break
-			}
-			sent.add(&l, h)
-		}
-		holds = append(holds, h)
-		m.update(len(holds))
-	}
-	m.finish()
+func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) error {
+	sent := sentHolds{}
+	holds, err := sent.send(cmd, c, lines)
 	noteUnsentFields(cmd, lines)
 	if err == nil {
 		err = awaitDelivery(cmd.Context(), c, holds)
@@ -156,6 +150,7 @@ func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) (err error
 		if len(holds) > 0 {
 			printHolds(w, holds, false)
 		}
+		fmt.Fprint(w, groupsText(holds))
 		fmt.Fprintln(w, text)
 	}), err)
 }
@@ -164,6 +159,45 @@ func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) (err error
 type sentHolds struct {
 	requests          []*apiv1.Hold
 	withdrawn, lapsed int // requests that repeat a withdrawn or a lapsed request
+}
+
+// send sends the requests of the lines that no earlier request covers. It returns the holds in the order of the lines.
+// After an error, the holds of lines that were not sent are missing.
+func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine) (holds []*apiv1.Hold, err error) {
+	var unsent []int
+	holds = make([]*apiv1.Hold, len(lines))
+	for i, l := range lines {
+		if holds[i] = l.coveredBy; holds[i] == nil {
+			unsent = append(unsent, i)
+		}
+	}
+	m, done := newMeter(cmd, "holds", int64(len(lines))), len(lines)-len(unsent)
+	defer m.finish()
+	for part := range slices.Chunk(unsent, partner.MaxGroup) {
+		requests := make([]*apiv1.AskHoldRequest, len(part))
+		for i, index := range part {
+			requests[i] = lines[index].request
+		}
+		asked, askErr := c.AskHolds(cmd.Context(), requests)
+		for i, h := range asked[:min(len(asked), len(part))] {
+			holds[part[i]] = h
+			s.add(&lines[part[i]], h)
+		}
+		if askErr != nil {
+			err = fmt.Errorf("%w; run the command again for the other lines; it does not repeat the %s that were sent", askErr, countText(len(s.requests), "request"))
+			break
+		}
+		done += len(part)
+		m.update(done)
+	}
+	lost := 0
+	for i, h := range holds {
+		if h != nil && lines[i].request.Merchant != "" && len(h.MerchantTokens) == 0 {
+			lost++
+		}
+	}
+	noteLostMerchants(cmd, lost)
+	return slices.DeleteFunc(holds, func(h *apiv1.Hold) bool { return h == nil }), err
 }
 
 func (s *sentHolds) add(l *holdLine, h *apiv1.Hold) {

@@ -46,9 +46,17 @@ type holdLine struct {
 
 // requestHolds sends the requests of the table, but only if all lines are valid.
 func (f *holdFile) requestHolds(cmd *cobra.Command, flags *holdDefaults) error {
+	if merchant := flags.texts["merchant"]; merchant != "" {
+		if err := client.ValidMerchant(merchant); err != nil {
+			return usageError{err}
+		}
+	}
 	lines, err := f.readLines(cmd, flags)
 	if err != nil {
 		return err
+	}
+	if flags.unreadMerchants > 0 && flags.texts["merchant"] == "" {
+		note(cmd, "the merchant of %s is not used, because it is no identifier such as 0102/4711; your node looks for it in your stored answers", countText(flags.unreadMerchants, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
@@ -171,7 +179,9 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 	texts := fields.Texts{}
 	maps.Copy(texts, defaults.texts)
 	for i, c := range columns {
-		if row.Cells[i] != "" {
+		if c.Field == "merchant" && row.Cells[i] != "" && client.ValidMerchant(row.Cells[i]) != nil {
+			defaults.unreadMerchants++ // such as a name, which must not delay a hold
+		} else if row.Cells[i] != "" {
 			texts[c.Field] = row.Cells[i]
 		}
 	}

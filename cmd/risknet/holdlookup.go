@@ -53,7 +53,10 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	directionName := direction(command != partner.Withdraw && command != partner.Extend)
 	var holds []*apiv1.Hold
 	if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Order: text, Direction: directionName}, func(h *apiv1.Hold) error {
-		if len(holds) > 0 && holds[0].EndedAtMs != 0 { // a newer hold replaces one that has ended
+		if command == "return" && len(holds) > 0 && h.Held == 0 { // a request without money replaces no hold
+			return nil
+		}
+		if len(holds) > 0 && (holds[0].EndedAtMs != 0 || command == "return" && holds[0].Held == 0) { // a newer hold replaces one that has ended
 			holds = nil
 		}
 		if len(holds) == 0 || h.EndedAtMs == 0 {

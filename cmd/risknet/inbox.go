@@ -69,6 +69,9 @@ type inboxJSON struct {
 
 	Escrow string `json:"escrow,omitempty"`
 
+	Group     string `json:"group,omitempty"` // of holds
+	GroupSize uint32 `json:"group_size,omitempty"`
+
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // how the payments ended that the rule has refused
 
 	texts []explain.Text
@@ -78,7 +81,7 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.Moment(e.AtMs), Kind: e.Kind, Value: names.Of(e), Listing: e.Listing,
 		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.Moment(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
 		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
-		Partner: e.Partner, Hold: e.Hold, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
+		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
@@ -105,7 +108,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // their texts name the partner
 		parts = append(parts, j.partnerText())
 	}
-	if j.Outcome != "" && j.Partner == "" {
+	if j.Outcome != "" && j.Partner == "" && !strings.HasPrefix(j.What, "holds_") {
 		parts = append(parts, "outcome "+strings.ReplaceAll(j.Outcome, "_", " "))
 	}
 	if j.Payments > 0 {
@@ -123,7 +126,15 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Due != "" && j.What == "complaint_late" {
 		parts = append(parts, "the listing ends at "+j.Due)
 	}
-	parts = append(parts, explain.Strings(j.texts)...)
+	if j.Due != "" && j.What == "hold_ending" {
+		parts = append(parts, inLocale("ends at ", "止付截止 ")+j.Due)
+	}
+	for _, text := range j.texts {
+		parts = append(parts, inLocale(text.String(), text.Chinese()))
+	}
+	if command := j.holdCommandOf(); command != "" {
+		parts = append(parts, command)
+	}
 	if j.Undo != "" {
 		parts = append(parts, "to take it back: "+j.Undo)
 	}
@@ -146,7 +157,10 @@ func (j inboxJSON) partnerText() string {
 		return fmt.Sprintf("%s, order %s%s", j.Partner, oneLine(j.Order), suffix)
 	}
 	text := fmt.Sprintf("%s, order %s, %s", j.Partner, oneLine(j.Order), partner.Amount(j.Amount, j.Currency))
-	if j.State != "done" || j.Outcome != partner.Asked { // a settled entry is not "asked" any more
+	if j.Group != "" {
+		text = j.Partner + ", " + partner.Amount(j.Amount, j.Currency)
+	}
+	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // a settled entry is not "asked" any more
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
 	if j.Longer != "" {

@@ -1,0 +1,103 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// ValidMerchant returns an error if a text is not the identifier of a merchant.
+func ValidMerchant(text string) error {
+	_, err := token.Normalise(risk.KindMerchant, text)
+	return err
+}
+
+// prepareHoldRequest returns a copy of a request with the order in normal form, and with the tokens of the merchant in
+// the place of its identifier.
+func (c *Client) prepareHoldRequest(ctx context.Context, in *apiv1.AskHoldRequest) (out *apiv1.AskHoldRequest, err error) {
+	out = proto.CloneOf(in)
+	if out.Order, err = OrderNumber(in.Order); err != nil || in.Merchant == "" {
+		return out, err
+	}
+	if err := ValidMerchant(in.Merchant); err != nil {
+		return nil, err
+	}
+	merchant, err := c.DecisionSubject(ctx, risk.KindMerchant.String(), in.Merchant)
+	if err != nil {
+		return nil, fmt.Errorf("merchant: %w", err)
+	}
+	out.Merchant, out.MerchantTokens = "", merchant.Tokens
+	return out, nil
+}
+
+func isUnimplemented(err error) bool {
+	callErr, ok := errors.AsType[*CallError](err)
+	return ok && callErr.Status.Code() == codes.Unimplemented
+}
+
+// AskHolds asks for up to 2,000 holds, and returns one hold for each request. Orders of one merchant form a group, which
+// the partner answers as a whole. If a request is wrong, none is sent.
+//
+// An older node knows no groups, so it gets the requests one by one. After an error, the result then has the holds that
+// were asked for.
+func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest) (holds []*apiv1.Hold, err error) {
+	in := &apiv1.AskHoldsRequest{Holds: make([]*apiv1.AskHoldRequest, len(requests))}
+	for i, request := range requests {
+		if in.Holds[i], err = c.prepareHoldRequest(ctx, request); err != nil {
+			return nil, err
+		}
+	}
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.AskHoldsResponse, error) {
+		return apiv1.NewHoldsClient(conn).AskHolds(ctx, in)
+	})
+	if !isUnimplemented(err) {
+		return out.GetHolds(), err
+	}
+	for _, request := range in.Holds {
+		request.MerchantTokens = nil // the node would refuse the field
+		hold, err := c.AskHold(ctx, request)
+		if err != nil {
+			return holds, err
+		}
+		holds = append(holds, hold)
+	}
+	return holds, nil
+}
+
+// AnswerHoldGroup allows or refuses the waiting holds of a group, and returns these holds.
+func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.AnswerHoldGroupResponse, error) {
+		return apiv1.NewHoldsClient(conn).AnswerHoldGroup(ctx, in)
+	})
+	if isUnimplemented(err) {
+		err = bilingual.Errorf("该节点不支持批量止付请求，请升级节点或逐笔答复", "endpoint: the node knows no groups of holds; update it, or answer each order")
+	}
+	return out.GetHolds(), err
+}
+
+// WithdrawConcededHolds has the institution's node withdraw the holds of a lost complaint at once. It asks no node of
+// another institution, because the call shows whose complaint it is.
+func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
+	trusted := c.trustedNodes(nil)
+	ownNode := trusted[len(trusted)-1] // a node that the caller names is the last
+	defer ownNode.Close()
+	out, err = query(ctx, ownNode, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WithdrawConcededHoldsResponse, error) {
+		return apiv1.NewHoldsClient(conn).WithdrawConcededHolds(ctx, &apiv1.WithdrawConcededHoldsRequest{Complaint: complaint})
+	})
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.PermissionDenied {
+		out, err = &apiv1.WithdrawConcededHoldsResponse{}, nil // an institution without a node has no holds
+	}
+	if isUnimplemented(err) {
+		err = bilingual.Errorf("该节点版本较旧，不会自动撤回止付请求", "endpoint: the node is of an older release, and withdraws no holds by itself")
+	}
+	return out, err
+}

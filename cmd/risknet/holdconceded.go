@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/bilingual"
+)
+
+// concededHoldsJSON has the ids of the holds that a conceded complaint concerns.
+type concededHoldsJSON struct {
+	Withdrawn []string `json:"withdrawn,omitempty"`
+	Kept      []string `json:"kept,omitempty"`      // they have a reference of police or a court
+	Unmatched []string `json:"unmatched,omitempty"` // their merchant is not known
+}
+
+// withdrawConcededHolds returns the holds of a complaint that the institution has conceded, or nil if there are none. The
+// concession is in the ledger already, so an error is only a note.
+func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
+	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
+	if err != nil {
+		note(cmd, inLocale("whether holds on the merchant's orders were withdrawn is not known: %s; see risknet inbox tail", "无法确认该商户订单的止付请求是否已撤回：%s；请查看 risknet inbox tail"),
+			inLocale(err.Error(), bilingual.Chinese(err)))
+		return nil, err
+	}
+	if len(out.Withdrawn)+len(out.Kept)+len(out.Unmatched) == 0 {
+		return nil, nil
+	}
+	idsOf := func(holds []*apiv1.Hold) (ids []string) {
+		for _, h := range holds {
+			ids = append(ids, h.Id)
+		}
+		return ids
+	}
+	return &concededHoldsJSON{idsOf(out.Withdrawn), idsOf(out.Kept), idsOf(out.Unmatched)}, nil
+}
+
+func (j *concededHoldsJSON) print(w io.Writer, complaint string) {
+	if j == nil {
+		return
+	}
+	printCount := func(kind string, ids []string) {
+		if text := explain.ComplaintHolds(kind, len(ids)); len(ids) > 0 {
+			fmt.Fprintf(w, "  %s\n", inLocale(text.String(), text.Chinese()))
+		}
+	}
+	printCount("holds_conceded", j.Withdrawn)
+	printCount("holds_kept", j.Kept)
+	printCount("holds_unmatched", j.Unmatched)
+	fmt.Fprintf(w, "  %srisknet hold list --complaint %s\n", inLocale("see ", "查看命令："), complaint)
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/partner"
+)
+
+// addGroupFlag lets a command for single holds work on a whole group. run does this work if --group is given.
+func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
+	id := cmd.Flags().String("group", "", "all orders of the group with this `id`, from the inbox, instead of single holds")
+	yes := cmd.Flags().Bool("yes", false, "with --group: do not ask for a confirmation")
+	validateArgs, runSingle := cmd.Args, cmd.RunE
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if *id == "" {
+			return validateArgs(cmd, args)
+		}
+		if len(args) > 0 {
+			return bilingualUsage("--group 不能与订单号或请求编号同时使用", "group: give either --group or single holds, not both")
+		}
+		return nil
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *id == "" {
+			return runSingle(cmd, args)
+		}
+		return withNode(cmd, func(c *client.Client) error {
+			var group []*apiv1.Hold
+			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Group: *id}, func(h *apiv1.Hold) error {
+				group = append(group, h)
+				return nil
+			}); err != nil {
+				return err
+			}
+			if len(group) == 0 {
+				return bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: there is no group %q here; see risknet inbox tail", *id)
+			}
+			return run(c, group, *yes)
+		})
+	}
+	return cmd
+}
+
+// ordersText returns the number and the sum of holds that have one currency.
+func ordersText(holds []*apiv1.Hold) string {
+	return countText(len(holds), "order") + " with " + partner.Amount(partner.Sum(holds))
+}
+
+// withGroupAnswer lets the command for the answer allow or refused answer a whole group.
+func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
+	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
+		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
+		verb, result := "allow", "allowed: %s; your settlement system holds the money and confirms each order\n"
+		if answer == partner.Refused {
+			verb, result, in.Reason = "refuse", "refused: %s\n", cmd.Flag("reason").Value.String()
+		}
+		if err := validateNote(in.Words); err != nil {
+			return err
+		}
+		if waiting := partner.Answerable(group, answer); len(waiting) > 0 {
+			in.Count = uint32(len(waiting))
+			in.Amount, _ = partner.Sum(waiting)
+			if err := confirm(cmd, yes, "%s the request of %s to hold %s for %s?", verb, waiting[0].Partner, ordersText(waiting), countText(int(waiting[0].Hours), "hour")); err != nil {
+				return err
+			}
+		}
+		holds, err := c.AnswerHoldGroup(cmd.Context(), in)
+		if err != nil {
+			return err
+		}
+		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, ordersText(holds)) })
+	})
+}
+
+// withGroupWithdrawal lets `hold withdraw` withdraw the open holds of a group.
+func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
+	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
+		var open []*apiv1.Hold
+		for _, h := range group {
+			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
+				open = append(open, h)
+			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
+				note(cmd, "order %s stays held, because police or a court want it; to withdraw it too: risknet hold withdraw %s", oneLine(h.Order), h.Id)
+			}
+		}
+		if len(open) == 0 {
+			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: has no open request of yours; see risknet hold list --group %s", group[0].Group)
+		}
+		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", open[0].Partner, ordersText(open)); err != nil {
+			return err
+		}
+		for i, h := range open {
+			var err error
+			if open[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
+				return fmt.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
+			}
+		}
+		return emit(cmd, fields.Hold.Objects(open), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", ordersText(open)) })
+	})
+}
+
+// groupsText returns one line for each group among the holds that this institution has asked for.
+func groupsText(holds []*apiv1.Hold) string {
+	var ids []string
+	groups := map[string][]*apiv1.Hold{}
+	for _, h := range holds {
+		if h.Group == "" || h.EndedAtMs != 0 {
+			continue
+		}
+		if groups[h.Group] == nil {
+			ids = append(ids, h.Group)
+		}
+		groups[h.Group] = append(groups[h.Group], h)
+	}
+	var text strings.Builder
+	for _, id := range ids {
+		fmt.Fprintf(&text, "one request to %s for %s: group %s\n", groups[id][0].Partner, ordersText(groups[id]), id)
+	}
+	return text.String()
+}
+
+// holdCommandOf returns the command with which a person continues from an entry of the inbox about several holds. It is
+// empty for other entries.
+func (j inboxJSON) holdCommandOf() string {
+	switch {
+	case j.State == "done":
+	case j.Group != "" && j.What == "hold_asked":
+		return inLocale("answer with ", "答复命令：") + "risknet hold allow|refuse --group " + j.Group
+	case j.Group != "":
+		return inLocale("see ", "查看命令：") + "risknet hold list --group " + j.Group
+	case j.Complaint != "" && strings.HasPrefix(j.What, "holds_"):
+		return inLocale("see ", "查看命令：") + "risknet hold list --complaint " + j.Complaint
+	}
+	return ""
+}

@@ -1,0 +1,265 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+const storedOrdersHelp = `With --merchant and --since, the orders come from your stored answers about payments to this merchant.
+Payments that were declined, charged back or confirmed as good are left out, and so are denied ones
+that you have not reported as approved. The command shows the orders, and asks before it sends them.
+Your node does not know which orders were delivered. To remove some, save the output of
+--dry-run -o ndjson, delete their lines, and give the rest to --file.
+
+Orders of one merchant form a group: the partner gets one entry in its inbox, and answers all at once.`
+
+// storedOrders has the flags with which `hold ask` takes the orders of a merchant from the stored answers.
+type storedOrders struct {
+	since       string
+	yes, dryRun bool
+}
+
+func addStoredOrdersFlags(cmd *cobra.Command) *storedOrders {
+	o := &storedOrders{}
+	cmd.Flags().StringVar(&o.since, "since", "", "ask for all orders of --merchant from this `time` on: 30d, 2026-12-31 or 2026-12-31 10:00")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "with --since: do not ask for a confirmation")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "with --since: only show the orders")
+	return o
+}
+
+// paidOrderJSON is an order from the stored answers. Its JSON is a line for `hold ask --file`.
+type paidOrderJSON struct {
+	Order    string `json:"order"`
+	Amount   string `json:"amount"` // in the currency itself, as in a table
+	Currency string `json:"currency"`
+
+	minor, paidAt int64
+	isApproved    bool // the institution has reported that the payment went through
+}
+
+// paidOrderOf returns the order of the stored answers with one transaction id. If its money cannot be asked for, the
+// result is the reason.
+func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string) {
+	var outcomes []*apiv1.PaymentOutcome
+	for _, d := range answers {
+		outcomes = append(outcomes, d.Outcomes...)
+		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
+			return order, "its answers have different amounts"
+		} else if p.Amount > 0 {
+			order = paidOrderJSON{Order: p.TransactionId, Amount: strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""), Currency: p.Currency, minor: p.Amount, paidAt: cmp.Or(p.TimeMs, d.AtMs)}
+		}
+	}
+	slices.SortStableFunc(outcomes, func(a, b *apiv1.PaymentOutcome) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	var authorization, finding string
+	for _, o := range outcomes {
+		if o.Result == "approved" || o.Result == "declined" {
+			authorization = o.Result
+		} else {
+			finding = o.Result
+		}
+	}
+	order.isApproved = authorization == "approved" || authorization == "" && finding == "confirmed_fraud"
+	switch {
+	case order.minor == 0 || order.Currency == "":
+		return order, "it has no amount"
+	case authorization == "declined":
+		return order, "it was declined"
+	case finding == "charged_back" || finding == "confirmed_good":
+		return order, "it was " + strings.Replace(strings.Replace(finding, "confirmed_", "confirmed as ", 1), "_", " ", 1)
+	case !order.isApproved && answers[0].Answer.GetAdvice() == risk.Deny.String():
+		return order, "it was denied"
+	}
+	return order, ""
+}
+
+// readAnswers returns the stored answers about payments to a merchant by their transaction ids, the newest first.
+func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
+	from, _, err := parsePastSpan(o.since, "", wallclock.Now())
+	if err != nil {
+		return nil, err
+	}
+	subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
+	if err != nil {
+		return nil, err
+	}
+	answers, gaps := map[string][]*apiv1.Decision{}, &apiv1.ListDecisionsResponse{}
+	if _, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from}, func(page *apiv1.ListDecisionsResponse) error {
+		for _, d := range page.Decisions {
+			if d.Payment != nil && partner.SameMerchant(partner.PaidMerchant(d), subject.Tokens) {
+				answers[d.Payment.TransactionId] = append(answers[d.Payment.TransactionId], d)
+			}
+		}
+		page.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(page.Unreachable, gaps.Unreachable))))
+		page.LeftOut, gaps = max(page.LeftOut, gaps.LeftOut), page
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	noteGaps(cmd, gaps, from < max(gaps.KeptFromMs, gaps.AllowedFromMs, gaps.AdvisedFromMs))
+	return answers, nil
+}
+
+// findOrders returns the merchant's orders, the oldest first. It says how many payments it
+// leaves out, and why.
+func (o *storedOrders) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
+	answers, err := o.readAnswers(cmd, c, template.Merchant)
+	if err != nil {
+		return nil, err
+	}
+	leftOut := map[string]int{}
+	for id, list := range answers {
+		order, reason := paidOrderOf(list)
+		switch number, err := client.OrderNumber(id); {
+		case id == "":
+			leftOut["it has no transaction id"] += len(list)
+		case reason != "":
+			leftOut[reason]++
+		case template.Currency != "" && order.Currency != template.Currency:
+			leftOut["it has another currency"]++
+		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
+			leftOut["its transaction id is no number of an order"]++
+		default:
+			order.Order = number
+			orders = append(orders, order)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
+		note(cmd, "%s left out, each because %s", countText(leftOut[reason], "payment"), reason)
+	}
+	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
+		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
+	})
+	if len(orders) == 0 {
+		return nil, bilingual.Errorf("已保存的应答中没有该商户在此期间可止付的订单；请核对商户号和时间，或用 --file 提供订单",
+			"merchant: your stored answers have no such order of this merchant since %s; check the identifier and the time, or give the orders with --file", o.since)
+	}
+	return orders, nil
+}
+
+func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string) *apiv1.AskHoldRequest {
+	return &apiv1.AskHoldRequest{Order: number, Amount: order.minor, Currency: order.Currency, Partner: template.Partner, Merchant: template.Merchant,
+		Code: template.Code, Words: template.Words, Hours: template.Hours}
+}
+
+// readTemplate returns the values of the flags that all requests share.
+func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
+	requireFlags(cmd, "merchant", "partner", "code")
+	if err := missingFlagsError(cmd); err != nil {
+		return nil, err
+	}
+	if defaults.money != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
+		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
+			"since: asks for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
+	}
+	texts := maps.Clone(defaults.texts)
+	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // any valid order
+	template, err := defaults.request(texts)
+	if err == nil {
+		err = fields.ValidHoldRequest(template)
+	}
+	if err != nil {
+		return nil, usageError{err}
+	}
+	if defaults.texts["currency"] == "" {
+		template.Currency = ""
+	}
+	return template, nil
+}
+
+// requestHolds shows the merchant's orders, and asks for them once the person has confirmed that.
+func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
+	template, err := o.readTemplate(cmd, defaults)
+	if err != nil {
+		return err
+	}
+	return withNode(cmd, func(c *client.Client) error {
+		if template.Partner, err = findPartner(cmd, c, template.Partner); err != nil {
+			return err
+		}
+		orders, err := o.findOrders(cmd, c, template)
+		if err != nil {
+			return err
+		}
+		earlier, err := readSentHolds(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
+		var lines []holdLine
+		var fresh []paidOrderJSON
+		for _, order := range orders {
+			line := holdLine{request: order.request(template, order.Order)}
+			if line.earlier = earlier[[2]string{template.Partner, order.Order}]; len(line.earlier) > 0 {
+				// Only a request without an answer is repeated. A person names the order to ask again in other cases.
+				if last := slices.MaxFunc(line.earlier, compareImportance); last.State == partner.Lapsed && !last.Withdrawn {
+					line.replaced = last
+				} else {
+					line.coveredBy = last
+				}
+			}
+			if lines = append(lines, line); line.coveredBy == nil {
+				fresh = append(fresh, order)
+			}
+		}
+		if covered := len(orders) - len(fresh); covered > 0 && (o.dryRun || len(fresh) > 0) {
+			note(cmd, "%s left out, because you have asked about them before", countText(covered, "order"))
+		}
+		if o.dryRun {
+			return emit(cmd, append([]paidOrderJSON{}, fresh...), func(w io.Writer) { printPaidOrders(w, fresh) })
+		}
+		if len(fresh) > 0 {
+			printPaidOrders(cmd.ErrOrStderr(), fresh)
+			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(fresh), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHours)), "hour")); err != nil {
+				return err
+			}
+		}
+		return askHolds(cmd, c, lines)
+	})
+}
+
+func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
+	var rows []table.Row
+	sums := map[string]int64{}
+	for _, order := range orders {
+		outcome := "not reported"
+		if order.isApproved {
+			outcome = "approved"
+		}
+		sums[order.Currency] += order.minor
+		rows = append(rows, table.Row{oneLine(order.Order), localTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
+	}
+	if len(rows) > 0 {
+		printTable(w, table.Row{"order", "paid", "amount", "outcome"}, rows)
+	}
+	parts := []string{countText(len(orders), "order")}
+	for _, currency := range slices.Sorted(maps.Keys(sums)) {
+		parts = append(parts, partner.Amount(sums[currency], currency))
+	}
+	fmt.Fprintln(w, strings.Join(parts, ", "))
+}
+
+// refuseUnusedFlags refuses --dry-run without --since, because the command would send the requests.
+func (o *storedOrders) refuseUnusedFlags(hasOtherOrders bool) error {
+	switch {
+	case o.since == "" && o.dryRun:
+		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: works only with --since; leave it out to send the request")
+	case o.since != "" && hasOtherOrders:
+		return bilingualUsage("--since 不能与订单号或 --file 同时使用", "since: takes the orders from your stored answers; leave out the order and --file")
+	}
+	return nil
+}
