@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"net/url"
 	"strconv"
 	"strings"
@@ -9,6 +10,11 @@ import (
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/partner"
 )
+
+// holdGroupNode answers groups of holds. It is no part of [Node], because that interface is released.
+type holdGroupNode interface {
+	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
+}
 
 // holdGroupView is a group of holds: orders of one merchant that a partner has asked for together.
 type holdGroupView struct {
@@ -49,7 +55,7 @@ func (c *Console) holdGroupViewOf(v *visit, id string, values url.Values) (*hold
 	if first.Received {
 		page.Sentence = v.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
 	}
-	if !c.canWrite() {
+	if _, canAnswer := c.node.(holdGroupNode); !canAnswer || !c.canWrite() {
 		return page, nil
 	}
 	page.Forms = v.holdGroupForms(group, values)
@@ -84,14 +90,15 @@ func (c *Console) answerHoldGroup(v *visit) error {
 	form := v.PostForm
 	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
 	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
-	if countErr != nil || amountErr != nil || count == 0 {
+	node, canAnswer := c.node.(holdGroupNode)
+	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
 		return errForm
 	}
 	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
 		Count: uint32(count), Amount: amount}
 	var err error = errNoReason
 	if request.Answer != partner.Refused || request.Reason != "" {
-		_, err = c.node.AnswerHoldGroup(v.Context(), request)
+		_, err = node.AnswerHoldGroup(v.Context(), request)
 	}
 	if err != nil {
 		v.URL.RawQuery = url.Values{"group": {request.Group}, "state": {"all"}}.Encode()

@@ -23,7 +23,6 @@ type partnerNode interface {
 	AskHold(ctx context.Context, in *apiv1.AskHoldRequest) (*apiv1.Hold, error)
 	ChangeHold(ctx context.Context, in *apiv1.ChangeHoldRequest) (*apiv1.Hold, error)
 	AnswerHold(ctx context.Context, in *apiv1.AnswerHoldRequest) (*apiv1.Hold, error)
-	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 	HoldNotice(ctx context.Context, in *apiv1.GetHoldNoticeRequest) (string, error)
 	Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, each func(*apiv1.OrderWarning) error) error
 	SendWarning(ctx context.Context, in *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error)

@@ -156,25 +156,28 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 		if err != nil {
 			return usageError{err}
 		}
-		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
-			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
-				return nil, err
-			}
-			holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{in})
-			if err != nil {
-				return nil, err
-			}
-			hold := holds[0]
-			if in.Merchant != "" && len(hold.MerchantTokens) == 0 {
-				noteLostMerchants(cmd, 1)
-			}
-			if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-				note(cmd, "whether %s has the request is not known: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
-			}
-			return hold, nil
-		})
+		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return askOneHold(cmd, c, in) })
 	}
 	return cmd
+}
+
+// askOneHold sends one request, and waits until the partner has received it.
+func askOneHold(cmd *cobra.Command, c *client.Client, in *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
+	if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
+		return nil, err
+	}
+	holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{in})
+	if err != nil {
+		return nil, err
+	}
+	hold := holds[0]
+	if in.Merchant != "" && len(hold.MerchantTokens) == 0 {
+		noteLostMerchants(cmd, 1)
+	}
+	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
+		note(cmd, "whether %s has the request is not known: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
+	}
+	return hold, nil
 }
 
 // noteLostMerchants says that holds lack the merchant that the person has named.
