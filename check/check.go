@@ -273,7 +273,7 @@ func (w *work) addReason(r risk.Reason) {
 // so that an idle query keeps no old state in memory.
 func (w *work) finish() {
 	for i, f := range w.inForce {
-		known := func(o subjectListing) bool { return o.Listing.Reporter == f.Listing.Reporter }
+		known := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
 		if !slices.ContainsFunc(w.inForce[:i], known) {
 			w.verdict.Reporters++
 		}

@@ -142,8 +142,8 @@ func (t *tally) addSuspect(about *rules.About, s *risk.Standing) {
 	if len(about.Codes) < rules.MaxCodes && !contains(about.Codes, it.Code) {
 		about.Codes = append(about.Codes, it.Code)
 	}
-	if !contains(t.reporters, s.Listing.Reporter) {
-		t.reporters = append(t.reporters, s.Listing.Reporter)
+	if reporter := s.Report().Listing.Reporter; !contains(t.reporters, reporter) {
+		t.reporters = append(t.reporters, reporter)
 		about.Reporters++
 	}
 }

@@ -256,7 +256,7 @@ func parseOrigin(text string) (risk.Origin, error) {
 	name, source, _ := strings.Cut(text, ":")
 	kind, err := risk.ParseOriginKind(name)
 	switch {
-	case err != nil:
+	case err != nil || kind == risk.OriginLink:
 		return risk.Origin{}, bilingual.Errorf("没有 %q 这种来源，请使用 own、own:名称、authority:名称 或 copy:名称",
 			"%q is not known; use own, own:NAME, authority:NAME or copy:NAME", text)
 	case text == name && kind == risk.OriginOwn:

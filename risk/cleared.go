@@ -206,7 +206,7 @@ func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) erro
 		}
 		s.authorHasErrors = new(r.Errors > 0)
 	}
-	if !*s.authorHasErrors {
+	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link counts as no error
 		return nil
 	}
 	key.Token = markOf(key.Token, key.Reporter, item.Origin)

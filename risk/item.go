@@ -62,9 +62,10 @@ const (
 	OriginOwn       OriginKind = 1 // the reporter's own case
 	OriginAuthority OriginKind = 2 // a court, a regulator, a sanctions list
 	OriginCopy      OriginKind = 3 // somebody else's list
+	OriginLink      OriginKind = 4 // another case of the merchant; see [LinkOrigin]
 )
 
-var originNames = [...]string{OriginOwn: "own", OriginAuthority: "authority", OriginCopy: "copy"}
+var originNames = [...]string{OriginOwn: "own", OriginAuthority: "authority", OriginCopy: "copy", OriginLink: "link"}
 
 func (k OriginKind) String() string { return nameOf(originNames[:], uint8(k), "origin") }
 

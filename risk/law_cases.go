@@ -190,7 +190,7 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 	if isUnchanged {
 		return s.repeatCase(parts, base, isReplay)
 	}
-	if err := s.reserveChangesFor(len(omitted)); err != nil {
+	if err := s.reserveCaseChanges(len(omitted), caseListings); err != nil {
 		return err
 	}
 	defer s.keepEarlierVersions()()

@@ -40,7 +40,11 @@ func (s *step) closeComplaintOf(l *Listing, raw []byte, reason LiftReason) (*Lis
 // the item if the command cannot make both changes, but counts only the first. The second change is
 // counted when it is made.
 func (s *step) reserveChangesTwice(l *Listing) error {
-	n := len(l.others())
+	n, err := s.countLinks(l.members())
+	if err != nil {
+		return err
+	}
+	n += len(l.others())
 	if err := s.reserveChangesFor(2 * n); err != nil {
 		return err
 	}

@@ -149,6 +149,9 @@ func (s *step) validatePublication(item *Item) error {
 	if s.quarantined {
 		return refuse(NotPermitted, "author", "a quarantined institution can lift listings, but cannot report any")
 	}
+	if item.Origin.Kind == OriginLink {
+		return s.validateLink(item)
+	}
 	if err := CheckPublish(item, s.now); err != nil {
 		return err
 	}

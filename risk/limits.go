@@ -79,6 +79,8 @@ const (
 	// MaxBeside is how many listings with the same reporter, list, code and subject can be beside
 	// another one, for other cases or sources; see [Case]. A check reads all of them.
 	MaxBeside = 7
+	// MaxLinks is the number of merchant numbers that the hub can link to one case.
+	MaxLinks = 16
 	// MaxEarlierVersions is how many earlier versions of a listing are kept: a change every night for a week,
 	// and two more. See [EarlierVersion].
 	MaxEarlierVersions = 9

@@ -223,6 +223,7 @@ type Standing struct {
 
 	Reputation Reputation // of its reporter
 	ByHub      bool       // the hub is the reporter
+	Source     *Standing  // of a link, else nil; see [Standing.SetSource]
 }
 
 // ActiveAt reports whether the listing is in force at a time and its effective date has come.

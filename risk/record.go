@@ -51,6 +51,7 @@ const (
 	tableEarlier      = 'B' // from protocol 8 on, as all that follow
 	tableStagedRules  = 'T'
 	tableFormerPolicy = 'W'
+	tableLinks        = 'L'
 )
 
 // Exported names of tables, for stores.
@@ -93,6 +94,7 @@ const (
 	TableEarlierVersions = tableEarlier
 	TableStagedRules     = tableStagedRules
 	TableFormerPolicy    = tableFormerPolicy
+	TableLinks           = tableLinks
 )
 
 // Network has the values that the founding command has set. Later commands can change some of them.

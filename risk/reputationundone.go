@@ -15,6 +15,9 @@ func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 // countLostComplaint counts a complaint that a reporter has lost, with the errors of
 // [countComplaintErrors].
 func (s *step) countLostComplaint(l *Listing, errors uint64) {
+	if l.IsLink() {
+		return
+	}
 	if s.net.Protocol < firstProtocolWithConfirmations {
 		s.countReports(l.Reporter, 0, errors)
 	} else if errors > 0 {
@@ -26,6 +29,7 @@ func (s *step) countLostComplaint(l *Listing, errors uint64) {
 // countComplaintEnd counts the end of a complaint that somebody has answered, for or against the reporter.
 func (s *step) countComplaintEnd(l *Listing, end ComplaintState, errors uint64) error {
 	switch {
+	case l.IsLink():
 	case end == Upheld:
 		s.countLostComplaint(l, errors) // zero errors, but older protocols write a record
 		return s.countConfirmed(l)
@@ -74,6 +78,7 @@ func (r *Reputation) countLostComplaint(errors uint64, now int64) {
 func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
 	isNew := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < EarlyLiftDays*dayMillis
 	switch {
+	case l.IsLink():
 	case s.net.Protocol < firstProtocolWithConfirmations:
 		if reason == LiftError {
 			s.countReports(l.Reporter, 0, 1)
@@ -98,7 +103,7 @@ func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
 
 // countUndone counts a report that an undo ends. It is called once for a case.
 func (s *step) countUndone(l *Listing) {
-	if s.net.Protocol < firstProtocolWithConfirmations {
+	if s.net.Protocol < firstProtocolWithConfirmations || l.IsLink() {
 		return
 	}
 	r := s.recordLoss(l.Reporter, LostByUndo)
@@ -115,7 +120,9 @@ func (s *step) countUndone(l *Listing) {
 // If another institution has confirmed a report, the undo costs more than predicted: the reports
 // that count as good because of this confirmation no longer do.
 func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
-	r.countTakenBack(&r.UndoneImport, &r.LiftedImport, l, now)
+	if !l.IsLink() {
+		r.countTakenBack(&r.UndoneImport, &r.LiftedImport, l, now)
+	}
 	return r
 }
 

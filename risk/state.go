@@ -76,6 +76,8 @@ type step struct {
 	savedVersions        int  // number of [EarlierVersion] records that the command has saved
 	destroyedVersions    int  // upper bound of the [EarlierVersion] records that it destroys
 
+	changedSources map[ListingID]*sourceChange // see [step.updateLinks]
+
 	cause       Cause // reason to lift or suspend listings; see [Cause]
 	statesCause bool  // the present item states a reason
 

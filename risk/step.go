@@ -240,6 +240,9 @@ func (s *step) finishLeaf(res *Result) error {
 	if err := s.sweep(s.clock.Time); err != nil {
 		return err
 	}
+	if err := s.updateLinks(); err != nil {
+		return err
+	}
 	if err := errors.Join(s.saveScopes(), s.saveReputations()); err != nil {
 		return err
 	}

@@ -165,14 +165,14 @@ func (u *listingUndo) undoListing(id ListingID, restores bool) (Outcome, error) 
 	if err := u.validateUndo(len(olderListings) > 0); err != nil {
 		return Outcome{}, err
 	}
-	versionCount := 0
+	versionCount, members := 0, []CaseMember(nil)
 	for _, member := range u.caseListings {
-		versionCount += int(member.VersionHistory.Count)
+		versionCount, members = versionCount+int(member.VersionHistory.Count), append(members, CaseMember{member.ID, member.Item.Kind})
 	}
 	if err := u.reserveRemovalsFor(versionCount); err != nil {
 		return Outcome{}, err
 	}
-	if err := u.reserveChangesFor(len(u.caseListings) - 1); err != nil {
+	if err := u.reserveCaseChanges(len(members)-1, members); err != nil {
 		return Outcome{}, err
 	}
 	if len(olderListings) == 0 {

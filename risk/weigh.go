@@ -31,6 +31,7 @@ type reportWeight struct {
 	weight   int64
 	hub      bool
 	named    bool
+	isLink   bool
 	isPlace  bool // about a skimming point or a place where stolen cards are used
 }
 
@@ -43,6 +44,9 @@ type reportWeight struct {
 // One origin can advise step_up at most. Stricter advice needs a second, independent origin, or an
 // authority. The hub must be the reporter for the authority, because anybody could claim to report
 // for one.
+//
+// A link has the reporter, the origin and the weight of its source, but is never an authority's word.
+// Of several links, only one counts.
 func (p *Policy) Weigh(now int64, all []*Standing) Weight {
 	w := Weight{Precision: 1000, AtMost: Observe, Policy: p.Version}
 	var voices []reportWeight
@@ -51,21 +55,23 @@ func (p *Policy) Weigh(now int64, all []*Standing) Weight {
 		if s.Body.Part == PartVictim || !s.ActiveAt(now) {
 			continue
 		}
-		precision := p.Precision(s.Reputation)
+		report := s.Report()
+		precision := p.Precision(report.Reputation)
 		w.Precision = min(w.Precision, precision)
-		if p.hasCaseEnded(now, s, all) || p.isAtRest(&s.Listing) {
+		if p.hasCaseEnded(now, report, all) || p.isAtRest(&s.Listing) || s.Source != nil && p.isAtRest(&report.Listing) {
 			w.ReviewDue = true
 			continue
 		}
 		if precision < p.Least {
 			continue
 		}
-		if s.Listing.isUnansweredAt(now) {
-			silent = max(silent, p.weigh(now, s, precision))
+		if s.Listing.isUnansweredAt(now) || report.Listing.isUnansweredAt(now) {
+			silent = max(silent, p.weigh(now, report, precision))
 			continue
 		}
-		v := reportWeight{s.Listing.Reporter, s.Listing.Item.Origin, p.weigh(now, s, precision), s.ByHub, s.Body.Category == CategoryName,
-			s.Listing.Item.Code == codeOfSkimming || s.Listing.Item.Code == codeOfRestingCases}
+		isLink := s.Listing.IsLink()
+		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weigh(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
+			isLink, s.Listing.Item.Code == codeOfSkimming || s.Listing.Item.Code == codeOfRestingCases}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
 		}
@@ -166,8 +172,9 @@ func firstFrauds(code uint16, all []*Standing) []int64 {
 		if l.Item.Code != code || l.State == Withdrawn || l.State == LiftedError || s.Body.Part == PartVictim {
 			continue
 		}
-		if at, known := firsts[l.Reporter]; !known || s.FirstFraud() < at {
-			firsts[l.Reporter] = s.FirstFraud()
+		report := s.Report()
+		if at, known := firsts[report.Listing.Reporter]; !known || report.FirstFraud() < at {
+			firsts[report.Listing.Reporter] = report.FirstFraud()
 		}
 	}
 	return slices.Sorted(maps.Values(firsts))
@@ -177,18 +184,24 @@ func firstFrauds(code uint16, all []*Standing) []int64 {
 // doubt.
 func (p *Policy) combine(w *Weight, voices []reportWeight) {
 	slices.SortFunc(voices, func(a, b reportWeight) int {
+		if a.weight == b.weight && a.isLink != b.isLink { // prefer a report about the subject itself
+			if a.isLink {
+				return 1
+			}
+			return -1
+		}
 		return cmp.Or(cmp.Compare(b.weight, a.weight), bytes.Compare(a.reporter[:], b.reporter[:]),
 			cmp.Compare(a.origin.Kind, b.origin.Kind), bytes.Compare(a.origin.Ref[:], b.origin.Ref[:]))
 	})
 	var counted []ID
 	var origins []Origin
-	doubt := int64(1000)
+	doubt, hasLink := int64(1000), false
 	w.Named = len(voices) > 0
 	onlyCopies := !slices.ContainsFunc(voices, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
 	for _, v := range voices {
 		w.Named = w.Named && v.named
 		w.Authority = w.Authority || v.hub && v.origin.Kind == OriginAuthority
-		if slices.Contains(counted, v.reporter) {
+		if slices.Contains(counted, v.reporter) || v.isLink && hasLink {
 			continue
 		}
 		counted = append(counted, v.reporter)
@@ -199,7 +212,7 @@ func (p *Policy) combine(w *Weight, voices []reportWeight) {
 			v.origin.Ref = ID{} // lists copy each other, so all copies are one origin
 		}
 		if !slices.Contains(origins, v.origin) {
-			origins = append(origins, v.origin)
+			origins, hasLink = append(origins, v.origin), hasLink || v.isLink
 			doubt = doubt * (1000 - v.weight) / 1000
 		}
 	}

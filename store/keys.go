@@ -7,7 +7,7 @@ import (
 )
 
 // The keys in badger. Records have the keys from package risk. The first
-// byte of such a key is the table: n t e h s i k o r l c v u w d y p j C S R K Q D E F A G M B T W.
+// byte of such a key is the table: n t e h s i k o r l c v u w d y p j C S R K Q D E F A G M B T W L.
 // There are also these keys:
 //
 //	f | listing key 36            -> item id of the newest listing with this key
@@ -37,7 +37,7 @@ const (
 )
 
 // tables has the tables of records, sorted.
-var tables = []byte("ABCDEFGKMQRSTWcdehijklnoprstuvwy")
+var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
 
 // isSmall reports whether a table is also kept in memory. Every command reads these tables, and
 // they do not grow with the number of listings.

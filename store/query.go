@@ -92,7 +92,8 @@ func vouchBy(state risk.State, list []risk.Standing) error {
 		return fmt.Errorf("%w: somebody is listed and the network is not founded", ErrDamaged)
 	}
 	for i := range list {
-		s := &list[i]
+		s := list[i].Report() // a link weighs as its source
+		list[i].ByHub = list[i].Listing.Reporter == net.Hub
 		s.ByHub = s.Listing.Reporter == net.Hub
 		if s.Reputation, err = risk.LoadReputation(state, s.Listing.Reporter); err != nil {
 			return err
@@ -184,7 +185,7 @@ func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.Standing,
 		body, err = readBody(txn, l.Rev)
 	}
 	if err == nil && body.Erased() {
-		err = errors.New("has no body")
+		err = errNoBody
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
@@ -197,7 +198,11 @@ func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.Standing,
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
 	}
 	l.Amend(content)
-	return &risk.Standing{Listing: *l, Body: *content}, nil
+	standing := &risk.Standing{Listing: *l, Body: *content}
+	if l.IsLink() {
+		err = addSource(txn, standing)
+	}
+	return standing, err
 }
 
 // saidFor returns the content of a listing whose own body is out of date, because a later report
@@ -205,7 +210,7 @@ func standingOf(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.Standing,
 func saidFor(txn *badger.Txn, speaker risk.ItemID, own *risk.ListingBody) (*risk.ListingBody, error) {
 	body, err := readBody(txn, speaker)
 	if err == nil && body.Erased() {
-		err = fmt.Errorf("the body %s that speaks for it is missing", speaker)
+		err = fmt.Errorf("the report %s, which has revised it, %w", speaker, errNoBody)
 	}
 	if err != nil {
 		return nil, err

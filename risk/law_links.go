@@ -1,0 +1,236 @@
+package risk
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Many commands change the source of a link: lifts, complaints, undos, renewals and erasures. So
+// [step.Put] records each change of a source or a link, and [step.updateLinks] changes the links at the
+// end of the command. It reads no bodies, so a replay has the same result.
+
+// Offsets of further fields in a listing's record; see [Listing].
+const (
+	listingKindAt   = 16
+	listingOriginAt = listingExpiryAt - len(ID{}) - 1
+)
+
+// sourceChange has the changes of one source and its links by the present command.
+type sourceChange struct {
+	wasSuspended bool // the source was suspended at some time during the command
+	newLinks     []ListingID
+}
+
+// Put writes a change to the state, and records it if it concerns links.
+func (s *step) Put(change Change) error {
+	if change.Key[0] == tableListing && s.net.Protocol >= LinkProtocol {
+		if err := s.recordLinkChange(&change); err != nil {
+			return err
+		}
+	}
+	return s.State.Put(change)
+}
+
+func (s *step) recordLinkChange(change *Change) error {
+	id, record := ParseListingRecordKey(change.Key), change.Old
+	if record == nil {
+		record = change.New
+	}
+	if OriginKind(record[listingOriginAt]) == OriginLink {
+		changed := s.changeOfSource(ReadItemID(record[listingOriginAt+1:]))
+		if change.Old == nil {
+			changed.newLinks = append(changed.newLinks, id)
+		}
+		return nil
+	}
+	if change.Old == nil || Kind(record[listingKindAt]) != KindCompany {
+		return nil
+	}
+	_, raw, err := s.loadLinks(id)
+	if raw != nil {
+		changed := s.changeOfSource(id)
+		changed.wasSuspended = changed.wasSuspended || ListingState(record[listingStateAt]) == Suspended
+	}
+	return err
+}
+
+func (s *step) changeOfSource(source ListingID) *sourceChange {
+	if s.changedSources == nil {
+		s.changedSources = map[ListingID]*sourceChange{}
+	}
+	if s.changedSources[source] == nil {
+		s.changedSources[source] = &sourceChange{}
+	}
+	return s.changedSources[source]
+}
+
+func (s *step) loadLinks(source ListingID) (linkList, []byte, error) {
+	list := linkList{source: source}
+	raw, err := s.load(list.key(), list.read)
+	return list, raw, err
+}
+
+// countLinks returns the number of links that change together with the listings of a case.
+func (s *step) countLinks(members []CaseMember) (n int, err error) {
+	for _, m := range members {
+		if m.Kind != KindCompany || s.net.Protocol < LinkProtocol {
+			continue
+		}
+		list, _, err := s.loadLinks(m.Listing)
+		if err != nil {
+			return 0, err
+		}
+		n += len(list.links)
+	}
+	return n, nil
+}
+
+// validateLink validates the clear part of a link. Under an older protocol, its refusal is of the kind
+// that older programs have for an unknown origin.
+func (s *step) validateLink(item *Item) error {
+	if s.net.Protocol < LinkProtocol {
+		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub raises it", LinkProtocol, s.net.Protocol)
+	}
+	if err := CheckPublish(item, s.now); err != nil {
+		return err
+	}
+	id := item.Origin.LinkSource()
+	switch {
+	case !s.isHub():
+		return refuse(NotPermitted, "origin", "only the hub enters links; answer with risknet link yes")
+	case item.Kind != KindMerchant || item.Origin != LinkOrigin(id):
+		return refuse(BadField, "origin", "a link is about one merchant, and names the listing of a credit code")
+	}
+	source, _, err := s.loadTarget(id)
+	switch {
+	case err != nil:
+		return err
+	case source.Item.Kind != KindCompany || source.Item.Code != item.Code || source.Item.List != item.List:
+		return refuse(BadField, "origin", "listing %s is not about a credit code, or has another code or list than the link", id)
+	case !source.ActiveAt(s.now):
+		return refuse(Ended, "origin", "listing %s is not in force, so nothing can be linked to it", id)
+	}
+	list, _, err := s.loadLinks(id)
+	if changed := s.changedSources[id]; changed != nil {
+		list.links = append(list.links, changed.newLinks...)
+	}
+	if err == nil && len(list.links) >= MaxLinks {
+		return refuse(TooMany, "origin", "listing %s has %d links already; report further numbers as cases of their own", id, MaxLinks)
+	}
+	return err
+}
+
+// updateLinks makes the links of all changed sources follow these sources.
+func (s *step) updateLinks() error {
+	changes := s.changedSources
+	s.changedSources = nil
+	for _, id := range slices.SortedFunc(maps.Keys(changes), func(a, b ListingID) int {
+		return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
+	}) {
+		if err := s.updateLinksOf(id, changes[id]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *step) updateLinksOf(id ListingID, change *sourceChange) error {
+	list, old, err := s.loadLinks(id)
+	if err != nil {
+		return err
+	}
+	source, err := LoadListing(s, id)
+	if err != nil {
+		return err
+	}
+	remaining := linkList{source: id}
+	for _, linkID := range slices.Concat(list.links, change.newLinks) {
+		link := &Listing{ID: linkID}
+		raw, err := s.load(link.key(), link.read)
+		if err != nil {
+			return err
+		}
+		if raw == nil || source == nil { // a source is removed long after its links have ended
+			continue
+		}
+		if err := s.followSource(link, raw, source, change.wasSuspended); err != nil {
+			return err
+		}
+		if link.clearedPhase() != phaseMark {
+			remaining.links = append(remaining.links, linkID)
+		}
+	}
+	switch {
+	case slices.Equal(remaining.links, list.links):
+		return nil
+	case len(remaining.links) == 0:
+		return s.Put(Change{Key: list.key(), Old: old})
+	}
+	return s.save(old, &remaining)
+}
+
+// followSource gives a current link the state, the level and the dates of its source. A link that has
+// ended stays ended, even if an undo restores its source.
+func (s *step) followSource(link *Listing, raw []byte, source *Listing, wasSuspended bool) error {
+	if !link.StateAt(s.now).Terminal() {
+		due := link.purgeAt()
+		switch {
+		case source.State.Terminal():
+			if err := s.voidComplaint(link); err != nil {
+				return err
+			}
+			link.State, link.EndedAt = source.State, s.now
+		case source.State == Suspended && link.State != Suspended:
+			link.State, link.Cause = Suspended, ItemID{}
+		case source.State != Suspended && wasSuspended && link.State == Suspended && link.Cause == (ItemID{}): // a cause is from the link's own suspension
+			link.State = Active
+		}
+		link.Item.Level, link.Item.SourceDate = source.Item.Level, source.Item.SourceDate
+		if link.setExpiry(source.Item.Expiry); string(link.appendTo(nil)) != string(raw) {
+			link.ChangedAt = s.now
+			if err := s.extendCauseRetention(link); err != nil {
+				return err
+			}
+			if err := s.saveListing(link, raw, due); err != nil {
+				return err
+			}
+			raw = link.appendTo(nil)
+		}
+	}
+	switch phase := link.clearedPhase(); {
+	case phase == 0 && source.clearedPhase() != 0:
+		return s.eraseLink(link, raw)
+	case phase == phaseToken && source.clearedPhase() == phaseMark:
+		return s.destroyToken(link, raw)
+	}
+	return nil
+}
+
+// voidComplaint closes the open complaint about a link that ends with its source. The caller saves the link.
+func (s *step) voidComplaint(link *Listing) error {
+	if !link.Disputed() {
+		return nil
+	}
+	c := &Complaint{ID: link.Dispute.Complaint}
+	previous, err := s.load(c.key(), c.read)
+	if link.setDeadlines(0, 0); err != nil || previous == nil {
+		return err
+	}
+	return s.closeComplaint(c, previous, Void, s.now, ItemID{})
+}
+
+// eraseLink destroys the words and the token of a link whose source has lost its words. No import can
+// repeat the link, so it needs no mark that leads to the merchant. A part of its salted commitment is
+// stored in place of the mark.
+func (s *step) eraseLink(link *Listing, raw []byte) error {
+	if err := s.destroyEarlierVersions(link); err != nil {
+		return err
+	}
+	var commitment Hash
+	copy(commitment[:16], link.Item.Commitment[:])
+	commitment[remainsBytes] = phaseMark
+	mark := Token(commitment[:16])
+	bare := bareBody(mark, 0)
+	return s.replaceBodyWithBare(link, raw, commitment, &bare, mark)
+}

@@ -1,0 +1,68 @@
+package risk
+
+// A merchant that moves to another acquirer gets a new number, but keeps its credit code. A link is
+// a listing of the new number that belongs to the case with this credit code. The hub is its
+// reporter, so that no member's reporting id is in a listing with the new acquirer's code. Its origin
+// has the kind [OriginLink], and names the listing of the credit code, which is the link's source.
+//
+// A link has no evidence of its own. It weighs as its source does (see [Policy.Weigh]), ends with it
+// (see law_links.go), and counts in nobody's precision.
+
+// LinkProtocol is the first protocol with links.
+const LinkProtocol = 8
+
+// LinkOrigin returns the origin of a link. Its Ref is the id of the source, followed by zeros.
+func LinkOrigin(source ListingID) Origin {
+	origin := Origin{Kind: OriginLink}
+	copy(origin.Ref[:], source.AppendTo(nil))
+	return origin
+}
+
+// IsLink reports whether the listing is a link.
+func (l *Listing) IsLink() bool { return l.Item.Origin.Kind == OriginLink }
+
+// LinkSource returns the id of the source that the origin of a link names.
+func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }
+
+// SetSource adds its source to a link. The link then advises no more than its source, and step_up at
+// most. It may be used only for the purposes of its source.
+func (s *Standing) SetSource(source *Standing) {
+	s.Source = source
+	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
+	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
+}
+
+// Report returns the listing that has the evidence: the source of a link, or else the listing itself.
+// Callers that count reporters use it, because a link is no further report.
+func (s *Standing) Report() *Standing {
+	if s.Source != nil {
+		return s.Source
+	}
+	return s
+}
+
+// linkList is the record with the links of one source. A link stays in it until the link's token is
+// destroyed.
+//
+//	key L u64 leaf u16 item of the source | u16 n { u64 leaf | u16 item }
+type linkList struct {
+	source ListingID
+	links  []ListingID
+}
+
+func (list *linkList) key() []byte { return keyOf(tableLinks, list.source.AppendTo(nil)) }
+
+func (list *linkList) appendTo(dst []byte) []byte {
+	dst = putU16(dst, uint16(len(list.links)))
+	for _, id := range list.links {
+		dst = id.AppendTo(dst)
+	}
+	return dst
+}
+
+func (list *linkList) read(r *reader) {
+	list.links = make([]ListingID, r.count(MaxItems, ItemIDBytes))
+	for i := range list.links {
+		list.links[i] = r.listing()
+	}
+}

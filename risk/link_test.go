@@ -1,0 +1,224 @@
+package risk
+
+import (
+	"reflect"
+	"testing"
+)
+
+// linkNetwork has a case of the acquirer, with a merchant's number and its credit code.
+type linkNetwork struct {
+	*testNetwork
+	number, source ListingID
+	reports        []report
+}
+
+func newLinkNetwork(t *testing.T, protocol uint32) *linkNetwork {
+	network := &linkNetwork{testNetwork: newTestNetwork(t)}
+	network.raiseProtocol(protocol)
+	network.reports = []report{reportOn(KindMerchant, 1, network.now), reportOn(KindCompany, 1, network.now)}
+	network.reports[1].item.Op = ItemAlso
+	network.publish(acquirer, 1, network.reports...)
+	network.number = ListingID{Leaf: uint64(len(network.log) - 1)}
+	network.source = ListingID{Leaf: network.number.Leaf, Item: 1}
+	return network
+}
+
+func (network *linkNetwork) linkReport(number uint64) report {
+	r := reportOn(KindMerchant, number, network.now)
+	r.item.Origin, r.item.Expiry = LinkOrigin(network.source), network.now+400*day
+	return r
+}
+
+func (network *linkNetwork) enterLink(number uint64) ListingID {
+	network.t.Helper()
+	if got := resultOf(network.publish(hub, 1, network.linkReport(number))); got != Created.String() {
+		network.t.Fatalf("the link is %s", got)
+	}
+	return ListingID{Leaf: uint64(len(network.log) - 1)}
+}
+
+func (network *linkNetwork) changeSuspension(op ItemOp, id ListingID) {
+	item, body := newSuspensionItem(op, id)
+	network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body})
+}
+
+// verifyReplays replays the ledger with all bodies, with none, and with the bodies that are left.
+func (network *linkNetwork) verifyReplays() {
+	network.t.Helper()
+	if again := network.replay(network.t, false, func(int, ItemID) bool { return true }); !reflect.DeepEqual(again.bodies, network.state.bodies) {
+		network.t.Fatal("the replay has other bodies")
+	}
+	network.replay(network.t, true, func(int, ItemID) bool { return false })
+	network.replay(network.t, true, func(_ int, id ItemID) bool { _, isKept := network.state.bodies[id]; return isKept })
+	for key, value := range network.state.records {
+		if due, err := DueOf([]byte(key), value); err != nil || due != network.state.dues[key] {
+			network.t.Fatalf("record %x is due at %d, %v; it was put for %d", key, due, err, network.state.dues[key])
+		}
+	}
+}
+
+func TestLinkEndsWithItsCase(t *testing.T) {
+	for name, test := range map[string]struct {
+		end      func(*linkNetwork)
+		want     ListingState
+		isErased bool
+	}{
+		"withdrawn":            {func(n *linkNetwork) { n.lift(acquirer, n.number, LiftWithdrawn) }, Withdrawn, false},
+		"credit code alone":    {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftAlone) }, Withdrawn, false},
+		"lifted as an error":   {func(n *linkNetwork) { n.lift(hub, n.number, LiftError) }, LiftedError, true},
+		"undone":               {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
+		"expired":              {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
+		"complaint is ignored": {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "case", WrongFacts); n.now += 29 * day }, Expired, false},
+		"complaint is conceded": {func(n *linkNetwork) {
+			n.fileComplaint(wallet, n.number, "case", WrongFacts)
+			n.answerComplaint(acquirer, "case", Concede)
+		}, LiftedError, true},
+		"erased": {func(n *linkNetwork) {
+			n.now += 31 * day
+			n.mustAccept(n.command(hub, 2, &Erase{Listings: []ListingID{n.number}}), nil)
+		}, Expired, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			network := newLinkNetwork(t, LinkProtocol)
+			id := network.enterLink(2)
+			test.end(network)
+			link, body := network.listing(id), network.state.bodies[network.listing(id).Rev]
+			if got := link.StateAt(network.now); got != test.want || !link.HoldsBody(&body) {
+				t.Errorf("the link is %s, want %s; its body is %x", got, test.want, body.Data)
+			}
+			if hasToken := network.storedBody(id).Token == network.linkReport(2).body.Token; hasToken == test.isErased {
+				t.Errorf("the link has its token: %t", hasToken)
+			}
+			if errors := network.countErrors(hub); errors != 0 {
+				t.Errorf("the hub has %d errors", errors)
+			}
+			for range 3 { // the first sweep may only destroy tokens
+				network.now += 6 * 366 * day
+				network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
+			}
+			if n := network.state.count(TableLinks); n != 0 {
+				t.Errorf("%d records of links are left", n)
+			}
+			network.verifyReplays()
+		})
+	}
+}
+
+func TestLinkFollowsRenewalAndSuspension(t *testing.T) {
+	network := newLinkNetwork(t, LinkProtocol)
+	id := network.enterLink(2)
+	for i := range network.reports {
+		network.reports[i].item.Expiry, network.reports[i].item.SourceDate = network.now+90*day, network.now
+	}
+	network.publish(acquirer, 1, network.reports...)
+	if got := network.listing(id).Item.Expiry; got != network.reports[0].item.Expiry {
+		t.Errorf("the link ends %d days from now, and its case 90", (got-network.now)/day)
+	}
+	for _, step := range []struct {
+		op     ItemOp
+		target ListingID
+		want   ListingState
+	}{
+		{ItemSuspend, network.number, Suspended}, {ItemResume, network.number, Active},
+		{ItemSuspend, id, Suspended}, {ItemSuspend, network.number, Suspended}, {ItemResume, network.number, Suspended}, {ItemResume, id, Active},
+	} {
+		if network.changeSuspension(step.op, step.target); network.listing(id).State != step.want {
+			t.Fatalf("after %+v the link is %s", step, network.listing(id).State)
+		}
+	}
+	network.verifyReplays()
+}
+
+func TestWrongLinkCostsNobodyPrecision(t *testing.T) {
+	network := newLinkNetwork(t, LinkProtocol)
+	conceded, lifted, disputed := network.enterLink(2), network.enterLink(3), network.enterLink(4)
+	network.fileComplaint(hub, conceded, "conceded", NotMe)
+	network.answerComplaint(hub, "conceded", Concede)
+	network.lift(hub, lifted, LiftError)
+	if network.listing(conceded).State != LiftedError || network.listing(network.source).State != Active {
+		t.Error("a complaint about a link must end the link, and not its case")
+	}
+	if errors := network.countErrors(hub) + network.countErrors(acquirer); errors != 0 {
+		t.Errorf("wrong links count as %d errors", errors)
+	}
+	network.fileComplaint(hub, disputed, "open", NotMe)
+	for range 2 { // the second time, only the mark of the link is left
+		if got := resultOf(network.publish(hub, 1, network.linkReport(2))); got != Cleared.String() {
+			t.Errorf("the same link again is %s", got)
+		}
+		for i := range network.reports {
+			network.reports[i].item.Expiry, network.reports[i].item.SourceDate = network.now+90*day, network.now
+		}
+		if network.publish(acquirer, 1, network.reports...); network.complaint("open").State == Open {
+			network.answerComplaint(hub, "open", Confirm)
+		}
+		network.now += 31 * day
+		network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
+	}
+	if network.lift(acquirer, network.number, LiftWithdrawn); network.complaint("open").State != Void {
+		t.Errorf("the case has ended, and the complaint about its link is %s", network.complaint("open").State)
+	}
+	network.verifyReplays()
+}
+
+func TestWrongLinksAreRefused(t *testing.T) {
+	if old := newLinkNetwork(t, LinkProtocol-1); resultOf(old.publish(hub, 1, old.linkReport(2))) != BadField.String() {
+		t.Error("protocol 7 must refuse a link as an unknown origin")
+	}
+	network := newLinkNetwork(t, LinkProtocol)
+	try := func(name string, author actor, change func(*Item), want Refusal) {
+		r := network.linkReport(100)
+		change(&r.item)
+		if got := resultOf(network.publish(author, 1, r)); got != want.String() {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+	try("by a member", wallet, func(*Item) {}, NotPermitted)
+	try("of a phone", hub, func(item *Item) { item.Kind = KindPhone }, BadField)
+	try("with another code", hub, func(item *Item) { item.Code++ }, BadField)
+	try("to a merchant", hub, func(item *Item) { item.Origin = LinkOrigin(network.number) }, BadField)
+	try("to nothing", hub, func(item *Item) { item.Origin = LinkOrigin(ListingID{Leaf: 999}) }, NotFound)
+	for number := range uint64(MaxLinks) {
+		network.enterLink(2 + number)
+	}
+	try("one too many", hub, func(*Item) {}, TooMany)
+	network.lift(acquirer, network.number, LiftWithdrawn)
+	try("to an ended case", hub, func(*Item) {}, Ended)
+	network.verifyReplays()
+}
+
+func TestLinkWeighsAsOneReport(t *testing.T) {
+	reported := func(reporter actor, origin Origin, tier Tier) *Standing {
+		r := reportOn(KindMerchant, 1, foundingTime)
+		r.item.Origin, r.body.Tier = origin, tier
+		return &Standing{Listing: Listing{Reporter: reporter.id, Item: r.item, State: Active, ReportedAt: foundingTime, ChangedAt: foundingTime}, Body: r.body, ByHub: reporter.id == hub.id}
+	}
+	linkTo := func(source *Standing) *Standing {
+		link := reported(hub, LinkOrigin(ListingID{Leaf: 9}), 3)
+		link.SetSource(source)
+		return link
+	}
+	own, court := Origin{Kind: OriginOwn}, OriginNamed(OriginAuthority, "court")
+	first, second := reported(acquirer, own, 3), reported(wallet, own, 3)
+	careless := reported(acquirer, own, 3)
+	careless.Reputation.Errors = 100
+	for name, test := range map[string]struct {
+		all     []*Standing
+		origins int
+		atMost  Advice
+	}{
+		"alone":                           {[]*Standing{linkTo(first)}, 1, StepUp},
+		"to an authority's case":          {[]*Standing{linkTo(reported(hub, court, 3))}, 1, StepUp},
+		"to two cases":                    {[]*Standing{linkTo(first), linkTo(second)}, 1, StepUp},
+		"beside its reporter":             {[]*Standing{linkTo(first), first}, 1, StepUp},
+		"beside its reporter's suspicion": {[]*Standing{linkTo(first), reported(acquirer, own, 0)}, 1, StepUp},
+		"beside the same authority":       {[]*Standing{linkTo(reported(acquirer, court, 3)), reported(wallet, court, 3)}, 1, StepUp},
+		"beside another reporter":         {[]*Standing{linkTo(first), second}, 2, Deny},
+		"to a suspicion":                  {[]*Standing{linkTo(reported(acquirer, own, 0))}, 1, Observe},
+		"to a careless reporter's case":   {[]*Standing{linkTo(careless)}, 0, Observe},
+	} {
+		if w := DefaultPolicy().Weigh(foundingTime, test.all); w.Origins != test.origins || w.AtMost != test.atMost || w.Authority {
+			t.Errorf("%s: %s", name, w.String())
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package store
+
+import (
+	"errors"
+
+	"github.com/dgraph-io/badger/v4"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// errNoBody is the cause of the damage if a listing lacks a body. In a replay, this is no damage.
+var errNoBody = errors.New("has no body")
+
+// addSource adds its source to a listing that links a merchant's new number to a case; see
+// [risk.LinkOrigin]. The source of a listing that has ended long ago may have been removed. If a replay
+// lacks the body of the source, the content of the link replaces it.
+func addSource(txn *badger.Txn, s *risk.Standing) error {
+	id := s.Listing.Item.Origin.LinkSource()
+	raw, err := get(txn, risk.ListingRecordKey(id))
+	if err != nil || raw == nil {
+		return err
+	}
+	source, err := standingOf(txn, id, raw)
+	if errors.Is(err, errNoBody) {
+		var listing *risk.Listing
+		if listing, err = risk.LoadListing(&direct{reader{txn: txn}}, id); err == nil {
+			source = &risk.Standing{Listing: *listing, Body: s.Body}
+		}
+	}
+	if err == nil {
+		s.SetSource(source)
+	}
+	return err
+}
