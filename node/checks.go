@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/brake"
+	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
@@ -21,7 +22,7 @@ func (n *Node) newChecks() *serving.Service {
 		CallerOf:   callerOf,
 		IsServed:   n.access.isServed,
 		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) },
-		Record:     recorder(n.features.lookback, n.rules.brake),
+		Record:     recorder(n.features.lookback, n.rules.brake, n.features.links),
 		Unrecorded: n.features.lookback.CountDropped,
 		Payments:   n.features.usual,
 
@@ -30,10 +31,13 @@ func (n *Node) newChecks() *serving.Service {
 }
 
 // recorder passes answers to the parts of the node that remember payments. It reports whether the journal has dropped one.
-func recorder(journal *lookback.Keeper, payers *brake.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
+func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
 			payers.LearnPayer(q)
+		}
+		if q.Payment.Purpose == risk.PurposeOnboarding {
+			merchants.RecordOnboarding(caller, q)
 		}
 		return journal.Record(caller, q, v)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/partners"
 	"github.com/risknet/risknet/node/permits"
@@ -43,6 +44,7 @@ type features struct {
 	lookback     *lookback.Keeper // nil if this node keeps no journal
 	stopped      *lookback.StoppedPayments
 	inbox        *inbox.Keeper // nil until the state is open
+	links        *links.Keeper // nil until the state is open
 	imports      *imports.Service
 	complaints   *complaints.Service
 	answers      *answers.Service
@@ -82,6 +84,9 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.inbox, err = inbox.OpenKeeper(f.env, f.shared, n.store, n.checker, f.lookback, n.institution.reportingID); err != nil {
+		return err
+	}
+	if f.links, err = links.Open(f.env, f.shared, n.store, n.checker, f.inbox.Box); err != nil {
 		return err
 	}
 	if f.imports, err = imports.New(f.env, f.shared, f.lookback, n.store, n.checker, f.inbox); err != nil {
@@ -163,6 +168,7 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterFiguresServer(server, f.closedDays)
 	apiv1.RegisterClusterServer(server, f.cluster)
 	apiv1.RegisterInboxServer(server, f.inbox)
+	apiv1.RegisterLinksServer(server, f.links)
 	apiv1.RegisterComplaintsServer(server, f.complaints)
 	apiv1.RegisterDecisionsServer(server, f.answers)
 	apiv1.RegisterCountsServer(server, f.usual)
@@ -184,6 +190,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.lookback.Run(ctx) })
 	group.Go(func() error { return f.stopped.Run(ctx) })
 	group.Go(func() error { return f.inbox.Run(ctx) })
+	group.Go(func() error { return f.links.Run(ctx) })
 	group.Go(func() error { return f.answers.Run(ctx) })
 	group.Go(func() error { return f.trials.Run(ctx) })
 	group.Go(func() error { return f.exceptions.Run(ctx) })

@@ -144,6 +144,13 @@ var permissions = []Permission{
 	{"/risknet.v1.Inbox/HandleEntry", own, own, no, own, no},
 	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
 
+	// Only the institution itself says whether a merchant belongs to a case. Only the hub's nodes accept its answers.
+	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
+	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
+	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},
+	{"/risknet.v1.Links/RefuseLink", own, no, no, no, no},
+	{"/risknet.v1.LinkNodes/PassLinks", no, no, no, no, recorded},
+
 	// Closed days are sealed for the institution, the hub and the auditors.
 	{"/risknet.v1.Figures/KeepDays", own, own, no, no, recorded},
 	{"/risknet.v1.Figures/ListDays", own, own, all, no, recorded},

@@ -50,6 +50,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterTokensServer(server, registry.NewTokens(n.features.env, n.store, n.keys))
 	apiv1.RegisterPartnerNodesServer(server, n.features.partners)
 	apiv1.RegisterEscrowNodesServer(server, n.features.escrows)
+	apiv1.RegisterLinkNodesServer(server, n.features.links)
 	apiv1.RegisterDraftsServer(server, n.features.drafts)
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)

@@ -58,6 +58,7 @@ func (n *Node) absorb(cut store.Cut) {
 	n.rules.brake.Follow(&batch)
 	n.features.lookback.Absorb(&cut)
 	n.features.inbox.Absorb(&cut)
+	n.features.links.Absorb(&cut)
 	if cut.RulesChanged {
 		n.rules.off.logChanges()
 	}

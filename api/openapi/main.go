@@ -13,7 +13,7 @@ import (
 )
 
 // services lists the public services, which the description covers.
-var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
+var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
 
 type object = map[string]any
 

@@ -171,6 +171,8 @@ type InboxEntry struct {
 	// purposes_changed: the hub has changed the purposes for which the institution may use the shared data.
 	// auditor_key_new: an auditor has a new sealing key, for which complaints and closed days are encrypted.
 	// partner_suspended, partner_exited, partner_resumed: the hub has changed the stage of another institution.
+	// link_asked: does a merchant's number belong to a case? link_passed to the hub, link_entered, link_refused, link_ended.
+	// link_requested: at the hub, an acquirer has answered yes.
 	What string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
 	// new, taken or done. What happens to a done one makes it new again.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
@@ -264,8 +266,13 @@ type InboxEntry struct {
 	Escrow string `protobuf:"bytes,60,opt,name=escrow,proto3" json:"escrow,omitempty"`
 	// In the place of hold and order, if the entry is about a group of holds: its id, and the number of all its orders.
 	// Count and amount are then the number and the sum of the orders that the entry is about.
-	Group         string `protobuf:"bytes,70,opt,name=group,proto3" json:"group,omitempty"`
-	GroupSize     uint32 `protobuf:"varint,71,opt,name=group_size,json=groupSize,proto3" json:"group_size,omitempty"`
+	Group     string `protobuf:"bytes,70,opt,name=group,proto3" json:"group,omitempty"`
+	GroupSize uint32 `protobuf:"varint,71,opt,name=group_size,json=groupSize,proto3" json:"group_size,omitempty"`
+	// Of entries whose name begins with link_.
+	MerchantLink *MerchantLink `protobuf:"bytes,80,opt,name=merchant_link,json=merchantLink,proto3" json:"merchant_link,omitempty"`
+	// Of subject_listed and subject_suspended: the listing is a link. Measures on it are not reported, because the ledger
+	// would then have the acquirer's reporting id beside the merchant's number.
+	IsLink        bool `protobuf:"varint,81,opt,name=is_link,json=isLink,proto3" json:"is_link,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -671,6 +678,20 @@ func (x *InboxEntry) GetGroupSize() uint32 {
 	return 0
 }
 
+func (x *InboxEntry) GetMerchantLink() *MerchantLink {
+	if x != nil {
+		return x.MerchantLink
+	}
+	return nil
+}
+
+func (x *InboxEntry) GetIsLink() bool {
+	if x != nil {
+		return x.IsLink
+	}
+	return false
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -960,14 +981,14 @@ var File_risknet_v1_inbox_proto protoreflect.FileDescriptor
 const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\n" +
 	"\x16risknet/v1/inbox.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\x1a\x17risknet/v1/trials.proto\"V\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\x1a\x16risknet/v1/links.proto\x1a\x17risknet/v1/trials.proto\"V\n" +
 	"\x10ListInboxRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xad\v\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x85\f\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1028,7 +1049,9 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06escrow\x18< \x01(\tR\x06escrow\x12\x14\n" +
 	"\x05group\x18F \x01(\tR\x05group\x12\x1d\n" +
 	"\n" +
-	"group_size\x18G \x01(\rR\tgroupSize\"\x93\x01\n" +
+	"group_size\x18G \x01(\rR\tgroupSize\x12=\n" +
+	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
+	"\ais_link\x18Q \x01(\bR\x06isLink\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +
@@ -1079,26 +1102,28 @@ var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*InboxRecord)(nil),           // 6: risknet.v1.InboxRecord
 	(*AskedToken)(nil),            // 7: risknet.v1.AskedToken
 	(*Refusals)(nil),              // 8: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 9: risknet.v1.MerchantLink
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
-	2, // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	7, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	8, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	7, // 3: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2, // 4: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0, // 5: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0, // 6: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	3, // 7: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	4, // 8: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1, // 9: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2, // 10: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2, // 11: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	5, // 12: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	9, // [9:13] is the sub-list for method output_type
-	5, // [5:9] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
+	7,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	8,  // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	9,  // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	7,  // 4: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	2,  // 5: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 6: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 7: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	3,  // 8: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	4,  // 9: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 10: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 11: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 12: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	5,  // 13: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	10, // [10:14] is the sub-list for method output_type
+	6,  // [6:10] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1107,6 +1132,7 @@ func file_risknet_v1_inbox_proto_init() {
 		return
 	}
 	file_risknet_v1_check_proto_init()
+	file_risknet_v1_links_proto_init()
 	file_risknet_v1_trials_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

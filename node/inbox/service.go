@@ -91,6 +91,10 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
 			"id: the kept orders wait for your decision, which closes the entry; decide with risknet escrow decide"))
 	}
+	if link := k.Get(req.Id).GetMerchantLink(); req.State == Done && link.WaitsForDecision() {
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该待办须用 risknet link 或在控制台作出决定，决定后自动办结",
+			"id: only a decision closes this entry; decide with risknet link, or in the console"))
+	}
 	e, err := k.Follow(req)
 	if _, isConflict := errors.AsType[*OtherError](err); isConflict {
 		return nil, status.Error(codes.AlreadyExists, err.Error())

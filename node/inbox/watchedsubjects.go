@@ -347,6 +347,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.What = "subject_cleared"
 		} else {
 			e.What, e.Listing, e.Code = entryKind, gravest.Listing.ID.String(), uint32(gravest.Listing.Item.Code)
+			e.IsLink = gravest.Listing.IsLink()
 		}
 		e.Kind, e.Token, e.Advice = key.Kind.String(), &apiv1.AskedToken{Epoch: uint32(epoch), Token: key.Token[:]}, ""
 		if entryKind == "subject_listed" {

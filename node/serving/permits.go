@@ -147,6 +147,20 @@ func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	return products
 }
 
+// AcquirerAsWritten returns the acquirer's code of a merchant in a check, as the caller has written it. It is empty
+// if the check has none. It allocates nothing, so the result is valid only during the check.
+func AcquirerAsWritten(q *check.Query, subject int) string {
+	scratch, ok := q.Origin.(*checkScratch)
+	if !ok || subject >= len(scratch.decoded.subjects) {
+		return ""
+	}
+	merchant := &scratch.decoded.subjects[subject]
+	if end := strings.IndexAny(merchant.value, "/／"); end >= 0 && !merchant.unreadable {
+		return merchant.value[:end]
+	}
+	return merchant.acquirer
+}
+
 // AcquirerOf returns the part of a merchant's identifier before the slash. It is empty if there is
 // no slash.
 func AcquirerOf(merchant string) (string, error) {

@@ -1,0 +1,144 @@
+package links
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// deliveryInterval is the time between two calls to the hub, as long as an answer waits for it.
+	deliveryInterval = 3 * time.Second
+	deliveryTimeout  = 5 * time.Second
+	maxLinksPerCall  = 256
+)
+
+// needsDelivery reports whether a question is sent to the hub. A yes is sent until the hub has decided, because the
+// hub's response has its refusal. A no is sent only if it takes back a yes.
+func needsDelivery(link *apiv1.MerchantLink) bool {
+	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
+}
+
+// deliverAnswers passes answers to the hub until the context ends. It calls nobody while no answer waits.
+func (k *Keeper) deliverAnswers(ctx context.Context) {
+	var hub *risk.PutNode // the node of the hub that has responded last
+	lastFault := ""
+	for {
+		wait := updateInterval
+		if answers := k.selectLinks(needsDelivery); len(answers) > 0 {
+			var err error
+			if hub, err = k.deliver(ctx, hub, answers); err == nil {
+				lastFault = ""
+			} else if err.Error() != lastFault && ctx.Err() == nil {
+				lastFault = err.Error()
+				k.Log.Warn("cannot pass answers about merchants to the hub; the node tries again", "error", err)
+			}
+			wait = deliveryInterval
+		}
+		timer := time.NewTimer(wait)
+		select {
+		case <-k.deliverySignal:
+		case <-timer.C:
+		case <-ctx.Done():
+		}
+		if timer.Stop(); ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// deliver sends answers to a node of the hub, and returns this node. If hub is nil, deliver searches for one.
+func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv1.MerchantLink) (_ *risk.PutNode, err error) {
+	if hub == nil && !k.isHubNode() {
+		if hub, err = k.findHub(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for part := range slices.Chunk(answers, maxLinksPerCall) {
+		sent := &apiv1.LinkList{}
+		for _, link := range part {
+			sent.Links = append(sent.Links, &apiv1.MerchantLink{Id: link.Id, State: link.State, Merchant: link.Merchant, Acquirer: link.Acquirer,
+				CaseListing: link.CaseListing, AnsweredMs: link.AnsweredMs})
+		}
+		results, err := k.send(ctx, hub, sent)
+		if err == nil {
+			err = k.saveResults(results)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return hub, nil
+}
+
+// send calls a node of the hub. If hub is nil, this node belongs to the hub.
+func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
+	defer cancel()
+	if hub == nil {
+		return k.receive(ctx, k.Institution(), answers)
+	}
+	conn, err := k.Dial(hub)
+	if err != nil {
+		return nil, err
+	}
+	return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, answers)
+}
+
+// findHub returns a node of the hub. The ledger does not name them, so findHub sends an empty call to the nodes
+// of all other institutions. If two institutions claim to be the hub, neither gets an answer.
+func (k *Keeper) findHub(ctx context.Context) (hub *risk.PutNode, err error) {
+	nodes, err := k.OtherNodes()
+	if err != nil {
+		return nil, err
+	}
+	nodes = slices.DeleteFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == k.Institution() })
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
+	defer cancel()
+	_, errs := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
+		return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, &apiv1.LinkList{})
+	})
+	for i, node := range nodes {
+		switch {
+		case errs[i] != nil:
+		case hub == nil:
+			hub = node
+		case hub.Institution != node.Institution:
+			return nil, fmt.Errorf("nodes of %s and of %s both claim to belong to the hub; ask the hub which of them do", hub.Institution, node.Institution)
+		}
+	}
+	if hub == nil {
+		return nil, errors.New("no node of the hub responds")
+	}
+	return hub, nil
+}
+
+// saveResults saves that the hub has received or refused answers. It ignores results of earlier answers.
+func (k *Keeper) saveResults(results *apiv1.LinkList) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, result := range results.Links {
+		link := k.get(result.Id)
+		if link == nil || !needsDelivery(link) || link.AnsweredMs != result.AnsweredMs {
+			continue
+		}
+		if link.State == stateYes && result.State == stateRefused {
+			link.State, link.Reason = stateRefused, result.Reason[:min(len(result.Reason), risk.MaxNameBytes)]
+		} else if link.IsDelivered {
+			continue
+		}
+		link.IsDelivered = true
+		if err := k.save(link, byEachNode); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,156 @@
+// Package links finds merchants that have moved to this institution from another acquirer. If the credit
+// code of a merchant belongs to a case, and its number does not, the institution is asked whether the number
+// belongs to the case. A yes goes to the hub, which enters the link into the ledger; see [risk.LinkOrigin].
+//
+//   - keeper.go: the parts of the feature, and its background work
+//   - merchants.go: the institution's merchants with their credit codes
+//   - questions.go: makes questions, and updates them when listings change
+//   - records.go: stores questions and requests, and makes their entries in the inbox
+//   - delivery.go: passes answers to the hub
+//   - requests.go: the hub's side
+//   - service.go: the API for people and programs
+package links
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// State is the part of the replicated state that links need. The store implements it.
+type State interface {
+	Network() (*risk.Network, error)
+	InstitutionCodes() (*risk.InstitutionCodes, error)
+	Reader() *store.Reader
+}
+
+// Inbox has the entries that people of the institution read.
+type Inbox interface {
+	Get(id string) *apiv1.InboxEntry
+	// Put is for changes that each node of the institution makes by itself.
+	Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error
+}
+
+// Keeper has the questions of an institution and, at the hub, the requests of acquirers.
+type Keeper struct {
+	apiv1.UnimplementedLinksServer
+	apiv1.UnimplementedLinkNodesServer
+	*env.Env
+	state     State
+	checker   *check.Checker
+	inbox     Inbox
+	merchants *shared.Set
+	links     *shared.Set
+
+	onboarded chan merchant // from checks; if it is full, a merchant is dropped
+	dropped   atomic.Uint64 // number of dropped merchants that were not logged yet
+
+	mustSearch     atomic.Bool   // listings of credit codes have changed since the last search
+	wakeSignal     chan struct{} // wakes Run; has capacity 1
+	deliverySignal chan struct{} // wakes deliverAnswers; has capacity 1
+
+	mu sync.Mutex // held from reading a link to saving it
+}
+
+const (
+	// updateInterval is the longest time between two updates, because listings also expire.
+	updateInterval = time.Minute
+	// searchInterval is the longest time between two searches of all merchants.
+	searchInterval = time.Hour
+	// After its work, Run pauses for pauseFactor times as long, and for minPause at least. So an import that
+	// changes listings for an hour takes little time from checks.
+	pauseFactor, minPause = 10, 100 * time.Millisecond
+)
+
+// Open reads the records that all nodes of the institution share.
+func Open(e *env.Env, records *shared.Store, state State, checker *check.Checker, inbox Inbox) (k *Keeper, err error) {
+	k = &Keeper{Env: e, state: state, checker: checker, inbox: inbox,
+		onboarded: make(chan merchant, maxQueued), wakeSignal: make(chan struct{}, 1), deliverySignal: make(chan struct{}, 1)}
+	k.mustSearch.Store(true)
+	k.merchants, err = records.Open(shared.Kind{Name: "creditcodes", MaxRecords: maxMerchantRecords, MaxBytes: maxMerchantBytes, RemovedRetention: 30 * 24 * time.Hour})
+	if err != nil {
+		return nil, err
+	}
+	k.links, err = records.Open(shared.Kind{Name: "links", MaxRecords: maxLinks, MaxBytes: 16 << 20, RemovedRetention: 180 * 24 * time.Hour,
+		OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
+	return k, err
+}
+
+func signal(to chan struct{}) {
+	select {
+	case to <- struct{}{}:
+	default: // a signal is pending
+	}
+}
+
+// Absorb wakes the keeper if a transaction has changed listings of merchants or credit codes. It must be
+// quick, because the node applies no further commands until Absorb returns.
+func (k *Keeper) Absorb(transaction *store.Cut) {
+	if k == nil {
+		return // the node is still opening its state
+	}
+	isCompany := func(t store.Touched) bool { return t.Key.Kind == risk.KindCompany }
+	isRelevant := func(t store.Touched) bool { return isCompany(t) || t.Key.Kind == risk.KindMerchant }
+	if slices.ContainsFunc(transaction.Linked, isCompany) {
+		k.mustSearch.Store(true)
+	}
+	if slices.ContainsFunc(transaction.Linked, isRelevant) || slices.ContainsFunc(transaction.Unlinked, isRelevant) {
+		signal(k.wakeSignal)
+	}
+}
+
+// Run makes and updates questions, and passes answers to the hub, until the context ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	var delivery sync.WaitGroup
+	delivery.Go(func() { k.deliverAnswers(ctx) }) // it waits for other nodes, which must not delay questions
+	defer delivery.Wait()
+	updates, searches := time.NewTicker(updateInterval), time.NewTicker(searchInterval)
+	defer updates.Stop()
+	defer searches.Stop()
+	for {
+		began := time.Now()
+		err := k.update()
+		if k.mustSearch.Swap(false) {
+			if searchErr := k.searchAll(ctx); searchErr != nil {
+				k.mustSearch.Store(true)
+				err = errors.Join(err, searchErr)
+			}
+		}
+		if err != nil && ctx.Err() == nil && !errors.Is(err, check.ErrEmpty) && !errors.Is(err, check.ErrGone) {
+			k.Log.Warn("cannot update the questions about merchants that have moved; the node tries again", "error", err)
+		}
+		if len(k.onboarded) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(began), updateInterval))) {
+			return nil
+		}
+		select {
+		case <-k.wakeSignal:
+		case <-updates.C:
+		case <-searches.C:
+			k.mustSearch.Store(true)
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// update saves the merchants of recent checks, and updates all questions and requests.
+func (k *Keeper) update() error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return errors.Join(k.saveOnboarded(), k.updateLinks())
+}
+
+func (k *Keeper) isHubNode() bool {
+	net, err := k.state.Network()
+	return err == nil && net != nil && k.Config.Reporter == net.Hub.String()
+}

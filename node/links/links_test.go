@@ -1,0 +1,161 @@
+package links
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+type fakeInbox map[string]*apiv1.InboxEntry
+
+func (i fakeInbox) Get(id string) *apiv1.InboxEntry { return i[id] }
+
+func (i fakeInbox) Put(id string, change func(*apiv1.InboxEntry) bool) error {
+	if i[id] == nil {
+		i[id] = &apiv1.InboxEntry{}
+	}
+	if change(i[id]) {
+		i[id].State = "new"
+	}
+	return nil
+}
+
+// oldState is the state of a network that uses protocol 7.
+type oldState struct{ State }
+
+func (oldState) Network() (*risk.Network, error) { return &risk.Network{Protocol: 7}, nil }
+
+// testHub is a node of the hub. The directory has the code 0102 for acme, and 0203 for bolt.
+type testHub struct {
+	*Keeper
+	t      *testing.T
+	ledger *ledgertest.Ledger
+	source risk.ListingID // the credit code of a case
+}
+
+func requireNoError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newTestHub(t *testing.T) *testHub {
+	ledger := ledgertest.New(t)
+	now := func() time.Time { return ledger.At }
+	checker, err := check.New(check.Config{Now: now})
+	requireNoError(t, err)
+	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.Cut) { checker.Absorb(serving.BatchOf(cut)) }})
+	requireNoError(t, err)
+	view, err := serving.WholeState(ledger.Store)
+	requireNoError(t, err)
+	checker.Begin(serving.Source(ledger.Store.Reader()), view)
+	ledger.Found([32]byte{1})
+	ledger.Apply(ledger.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
+		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}, {Name: "ACME"}}},
+		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0203"}, {Name: "BOLT"}}}}}}, nil, nil)
+	var items []risk.Item
+	var bodies []risk.Body
+	for _, item := range []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindMerchant}, {Op: risk.ItemAlso, Kind: risk.KindCompany}} {
+		data, err := (&risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}).Encode()
+		requireNoError(t, err)
+		body := risk.NewBody(data)
+		item.Code, item.Level, item.List, item.Expiry, item.Origin.Kind, item.Commitment = 9, 2, risk.ListBlack, now().Add(time.Hour).UnixMilli(), risk.OriginOwn, body.Commit()
+		items, bodies = append(items, item), append(bodies, body)
+	}
+	ledger.Apply(ledger.Members[0], &risk.Listings{}, items, bodies)
+	e := &env.Env{Config: &config.Config{Data: t.TempDir(), Reporter: ledger.Hub.ID.String()}, Identity: identity.Identity{Institution: "hub"}, Now: now, Log: slog.New(slog.DiscardHandler),
+		Nodes: func() ([]*risk.PutNode, error) {
+			return []*risk.PutNode{{Institution: "acme"}, {Institution: "bolt"}}, nil
+		}}
+	records := shared.New(e)
+	k, err := Open(e, records, ledger.Store, checker, fakeInbox{})
+	requireNoError(t, err)
+	t.Cleanup(func() {
+		requireNoError(t, records.Close())
+		requireNoError(t, ledger.Store.Close())
+	})
+	return &testHub{k, t, ledger, risk.ListingID{Leaf: ledger.Store.Head().Size - 1, Item: 1}}
+}
+
+// pass sends an answer of bolt, and returns the state and the reason in the hub's response.
+func (h *testHub) pass(answer string, number byte, acquirer string, source risk.ListingID, at int64) string {
+	h.t.Helper()
+	token := risk.Token{number}
+	results, err := h.receive(h.t.Context(), "bolt", &apiv1.LinkList{Links: []*apiv1.MerchantLink{
+		{State: answer, Merchant: &apiv1.AskedToken{Epoch: 1, Token: token[:]}, Acquirer: acquirer, CaseListing: source.String(), AnsweredMs: at}}})
+	switch {
+	case err != nil:
+		return status.Code(err).String()
+	case len(results.Links) == 0:
+		return "later"
+	}
+	return results.Links[0].State + results.Links[0].Reason
+}
+
+func TestHubVerifiesRequests(t *testing.T) {
+	h := newTestHub(t)
+	for name, test := range map[string]struct{ got, want string }{
+		"own code":               {h.pass("yes", 2, "0203", h.source, 1), "yes"},
+		"unknown code":           {h.pass("yes", 3, "0999", h.source, 1), "yes"},
+		"code of another member": {h.pass("yes", 4, "0102", h.source, 1), "refusednot_your_merchant"},
+		"number of the case":     {h.pass("yes", 1, "0203", h.source, 1), "refusedalready_listed"},
+		"no credit code":         {h.pass("yes", 5, "0203", risk.ListingID{Leaf: h.source.Leaf}, 1), "refusedno_case"},
+		"case is not here yet":   {h.pass("yes", 5, "0203", risk.ListingID{Leaf: 99}, 1), "later"},
+		"whole number as code":   {h.pass("yes", 5, "0203/77", h.source, 1), "InvalidArgument"},
+		"no without earlier yes": {h.pass("no", 6, "0203", h.source, 1), "no"},
+	} {
+		if test.got != test.want {
+			t.Errorf("%s: got %s, want %s", name, test.got, test.want)
+		}
+	}
+	requests := h.selectLinks(nil)
+	if len(requests) != 2 || requests[0].IsOwnCode == requests[1].IsOwnCode {
+		t.Fatalf("the hub has %v", requests)
+	}
+	if h.pass("no", 3, "0999", h.source, 2); h.pass("yes", 3, "0999", h.source, 1) != "no" {
+		t.Error("a late copy of a yes has replaced the no that took it back")
+	}
+	h.ledger.At = h.ledger.At.Add(2 * time.Hour)
+	if got := h.pass("yes", 7, "0203", h.source, 1); got != "refusedno_case" {
+		t.Errorf("the case has expired, and the request is %s", got)
+	}
+	if err := h.update(); err != nil || len(h.selectLinks(nil)) != 0 {
+		t.Errorf("requests are left after the end of their case: %v", err)
+	}
+}
+
+func TestOnboardingCheckAsksWithoutAllocation(t *testing.T) {
+	h := newTestHub(t)
+	query := &check.Query{Subjects: []check.Subject{
+		{Kind: risk.KindMerchant, Asked: []risk.Asked{{Kind: risk.KindMerchant, Epoch: 1, Token: risk.Token{2}}}},
+		{Kind: risk.KindCompany, Asked: []risk.Asked{{Kind: risk.KindCompany, Epoch: 1, Token: risk.Token{1}}}}}}
+	if h.RecordOnboarding(&identity.Identity{Institution: "acme"}, query); len(h.onboarded) != 0 {
+		t.Fatal("the merchant of another institution's check was queued")
+	}
+	if n := testing.AllocsPerRun(100, func() { h.RecordOnboarding(&h.Identity, query) }); n != 0 {
+		t.Errorf("a check allocates %v times", n)
+	}
+	list, err := h.ListLinks(t.Context(), &apiv1.ListLinksRequest{})
+	if err != nil || len(list.Links) != 1 || list.Links[0].State != stateAsked {
+		t.Fatalf("got %v, %v; want one question", list, err)
+	}
+	h.state = oldState{h.state}
+	_, err = h.AnswerLink(t.Context(), &apiv1.AnswerLinkRequest{Id: list.Links[0].Id, Answer: stateYes})
+	if want := "protocol: a link needs protocol 8, and the network uses protocol 7; answer again when the hub has raised it"; status.Convert(err).Message() != want {
+		t.Errorf("a yes under protocol 7: %v", err)
+	}
+}

@@ -1,0 +1,161 @@
+package links
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// merchant has the tokens of a merchant's number and credit code, and the code of its acquirer. It has no
+// pointers, so that a check can queue it without an allocation. In records its layout is:
+//
+//	u32 epoch | number 16 | credit code 16 | u8 length | acquirer
+type merchant struct {
+	epoch           risk.Epoch
+	number, company risk.Token
+	acquirerBytes   uint8
+	acquirer        [risk.MaxInstitutionNameBytes]byte
+}
+
+const (
+	// A record has a part of the watched merchants, or one merchant from a check. These are the prefixes of the ids.
+	watchedPrefix, onboardedPrefix = "watched/", "onboarded/"
+
+	merchantBytes      = 4 + 16 + 16 + 1 // without the acquirer's code
+	merchantsPerRecord = 4_000
+	maxMerchantRecords = 500_000
+	maxMerchantBytes   = 256 << 20
+	maxQueued          = 8_192
+	// OnboardedRetention is how long the merchant of a check is remembered.
+	OnboardedRetention = 180 * 24 * time.Hour
+)
+
+// setAcquirer sets the acquirer's code. A code that is too long counts as unknown.
+func (m *merchant) setAcquirer(code string) {
+	if m.acquirerBytes = 0; len(code) <= len(m.acquirer) {
+		m.acquirerBytes = uint8(copy(m.acquirer[:], code))
+	}
+}
+
+func (m *merchant) acquirerCode() string { return string(m.acquirer[:m.acquirerBytes]) }
+
+// normaliseAcquirer returns the normal form of an acquirer's code. It is empty if the text is no code.
+func normaliseAcquirer(text string) string {
+	code, err := token.NormaliseCode(1<<risk.KindMerchant, text)
+	if err != nil {
+		return ""
+	}
+	return code
+}
+
+func (m *merchant) appendTo(dst []byte) []byte {
+	dst = append(append(binary.BigEndian.AppendUint32(dst, uint32(m.epoch)), m.number[:]...), m.company[:]...)
+	return append(append(dst, m.acquirerBytes), m.acquirer[:m.acquirerBytes]...)
+}
+
+// allMerchants returns the merchants of all records.
+func (k *Keeper) allMerchants() iter.Seq[merchant] {
+	return func(yield func(merchant) bool) {
+		for r := range k.merchants.All() {
+			for data := []byte(r.Value); len(data) >= merchantBytes; {
+				m := merchant{epoch: risk.Epoch(binary.BigEndian.Uint32(data)), number: risk.Token(data[4:20]), company: risk.Token(data[20:36])}
+				end := min(len(data), merchantBytes+int(data[merchantBytes-1]))
+				m.setAcquirer(string(data[merchantBytes:end]))
+				if data = data[end:]; !yield(m) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// saveWatched adds watched merchants. If replaces is true, it removes the earlier ones in the same change.
+func (k *Keeper) saveWatched(list []merchant, replaces bool) error {
+	return k.merchants.Change(func() (changes []shared.Record, _ error) {
+		for r := range k.merchants.All() {
+			if replaces && strings.HasPrefix(r.ID, watchedPrefix) {
+				changes = append(changes, shared.Record{ID: r.ID, IsRemoved: true})
+			}
+		}
+		for part := range slices.Chunk(list, merchantsPerRecord) {
+			var data []byte
+			for i := range part {
+				data = part[i].appendTo(data)
+			}
+			changes = append(changes, shared.Record{ID: fmt.Sprintf("%s%.16x", watchedPrefix, sha256.Sum256(data)), Value: string(data)})
+		}
+		return changes, nil
+	})
+}
+
+// RecordOnboarding queues the merchant of a check with the purpose onboarding, if this institution has sent the
+// check, and the check names one merchant and one credit code. It neither waits nor allocates.
+func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
+	number, company := onlySubject(q, risk.KindMerchant), onlySubject(q, risk.KindCompany)
+	if number < 0 || company < 0 || caller.Institution != k.Institution() {
+		return
+	}
+	var m merchant
+	m.setAcquirer(serving.AcquirerAsWritten(q, number))
+	for _, code := range q.Subjects[company].Asked {
+		numbers := q.Subjects[number].Asked // of each epoch, the first has the form in which numbers are listed
+		at := slices.IndexFunc(numbers, func(a risk.Asked) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
+		if at < 0 || code.Kind != risk.KindCompany {
+			continue
+		}
+		m.epoch, m.number, m.company = code.Epoch, numbers[at].Token, code.Token
+		select {
+		case k.onboarded <- m:
+		default:
+			k.dropped.Add(1)
+		}
+	}
+	signal(k.wakeSignal)
+}
+
+// onlySubject returns the index of the subject of a kind. It returns -1 if there is none, or more than one.
+func onlySubject(q *check.Query, kind risk.Kind) int {
+	found := -1
+	for i := range q.Subjects {
+		if q.Subjects[i].Kind == kind {
+			if found >= 0 {
+				return -1
+			}
+			found = i
+		}
+	}
+	return found
+}
+
+// saveOnboarded saves the queued merchants, and makes the questions about them. The caller has locked k.mu.
+func (k *Keeper) saveOnboarded() error {
+	if n := k.dropped.Swap(0); n > 0 {
+		k.Log.Warn("checks for onboarding came too quickly, so some merchants are not compared with cases; name them with risknet inbox watch", "merchants", n)
+	}
+	var list []merchant
+	var records []shared.Record
+	endsAt := k.Now().Add(OnboardedRetention).UnixMilli()
+	for range len(k.onboarded) {
+		m := <-k.onboarded
+		m.setAcquirer(normaliseAcquirer(m.acquirerCode()))
+		list = append(list, m)
+		records = append(records, shared.Record{ID: fmt.Sprintf("%s%.8x%.8x", onboardedPrefix, m.number[:], m.company[:]), Value: string(m.appendTo(nil)), EndsAt: endsAt})
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	questions, err := k.findQuestions(slices.Values(list))
+	return errors.Join(err, k.merchants.Put(records...), k.ask(questions))
+}

@@ -1,0 +1,138 @@
+package links
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+)
+
+// A question and a request are both stored as a MerchantLink. A request has the name of the institution that has
+// sent it. Both are kept until their case ends.
+
+// The states of a question or request.
+const (
+	stateAsked   = "asked"
+	stateNo      = "no"
+	stateYes     = "yes"
+	stateEntered = "entered"
+	stateRefused = "refused"
+	stateEnded   = "ended"
+)
+
+// entryKinds has the kind of a question's entry in the inbox, by the question's state.
+var entryKinds = map[string]string{stateAsked: "link_asked", stateNo: "link_asked", stateYes: "link_passed",
+	stateEntered: "link_entered", stateRefused: "link_refused", stateEnded: "link_ended"}
+
+const (
+	maxLinks    = 20_000
+	entryPrefix = "link-"
+)
+
+// linkID returns the id of a question. With the name of an institution, it returns the id of its request.
+func linkID(institution string, number []byte, caseListing string) string {
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%x %s %s", number, caseListing, institution)))
+}
+
+// decodeLink returns nil if a record is damaged.
+func decodeLink(r shared.Record) *apiv1.MerchantLink {
+	link := &apiv1.MerchantLink{}
+	if link.UnmarshalVT([]byte(r.Value)) != nil || len(link.Merchant.GetToken()) != len(risk.Token{}) {
+		return nil
+	}
+	return link
+}
+
+// get returns a question or a request by its id, or by the id of its entry. It returns nil if there is none.
+func (k *Keeper) get(id string) *apiv1.MerchantLink {
+	if r, exists := k.links.Get(strings.TrimPrefix(id, entryPrefix)); exists {
+		return decodeLink(r)
+	}
+	return nil
+}
+
+// selectLinks returns the links that match, the oldest answer first. If matches is nil, it returns all.
+func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (list []*apiv1.MerchantLink) {
+	for r := range k.links.All() {
+		if link := decodeLink(r); link != nil && (matches == nil || matches(link)) {
+			list = append(list, link)
+		}
+	}
+	slices.SortFunc(list, func(a, b *apiv1.MerchantLink) int {
+		return cmp.Or(cmp.Compare(a.AnsweredMs, b.AnsweredMs), cmp.Compare(a.Id, b.Id))
+	})
+	return list
+}
+
+// changeOrigin says who makes a change. A change that each node makes does not replace a later change by one node.
+type changeOrigin bool
+
+const byEachNode, byThisNode changeOrigin = true, false
+
+// save saves a link, and updates its entry. After a crash between these steps, [Keeper.repairEntry] does the second.
+func (k *Keeper) save(link *apiv1.MerchantLink, origin changeOrigin) error {
+	link.Version++
+	data, err := link.MarshalVT()
+	if err != nil {
+		return err
+	}
+	if err := k.links.Put(shared.Record{ID: link.Id, Value: string(data), IsDerived: bool(origin)}); err != nil {
+		return err
+	}
+	return k.putEntry(link, needsPerson(link))
+}
+
+// needsPerson reports whether the entry of a link is open when the link gets its state.
+func needsPerson(link *apiv1.MerchantLink) bool {
+	if link.Institution != "" {
+		return link.State == stateYes
+	}
+	return link.State != stateNo
+}
+
+// remove removes a link that is not needed any more. Its entry loses the tokens, because the case may have been an
+// error. The entry becomes new only if the institution has answered yes.
+func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
+	mustTell := link.Institution == "" && (link.State == stateYes || link.State == stateEntered)
+	if k.inbox.Get(entryPrefix+link.Id) != nil || mustTell {
+		ended := &apiv1.MerchantLink{Id: link.Id, State: stateEnded, Reason: reason, Acquirer: link.Acquirer, CaseListing: link.CaseListing,
+			Code: link.Code, Institution: link.Institution, Version: link.Version + 1}
+		if err := k.putEntry(ended, mustTell); err != nil {
+			return err
+		}
+	}
+	return k.links.Put(shared.Record{ID: link.Id, IsRemoved: true, IsDerived: true})
+}
+
+// repairEntry updates an entry that is older than its link, and makes a missing entry if somebody has to decide.
+func (k *Keeper) repairEntry(link *apiv1.MerchantLink) error {
+	entry := k.inbox.Get(entryPrefix + link.Id)
+	if entry == nil && link.State != stateAsked && link.State != stateYes || entry != nil && entry.MerchantLink.GetVersion() >= link.Version {
+		return nil
+	}
+	return k.putEntry(link, needsPerson(link))
+}
+
+// putEntry writes a link into its entry. If the state of the link has changed, the entry becomes new or done.
+func (k *Keeper) putEntry(link *apiv1.MerchantLink, isOpen bool) error {
+	return k.inbox.Put(entryPrefix+link.Id, func(e *apiv1.InboxEntry) bool {
+		hasNewState := e.MerchantLink.GetState() != link.State
+		e.What, e.MerchantLink = entryKinds[link.State], proto.CloneOf(link)
+		e.Kind, e.Token, e.Listing, e.Code = risk.KindMerchant.String(), e.MerchantLink.Merchant, cmp.Or(link.Listing, link.CaseListing), link.Code
+		if link.Institution != "" {
+			e.What = "link_requested"
+		}
+		if !isOpen {
+			e.State = inbox.Done
+		}
+		return isOpen && hasNewState
+	})
+}

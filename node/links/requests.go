@@ -1,0 +1,138 @@
+package links
+
+import (
+	"context"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/risk"
+)
+
+// An institution has at most maxWaitingRequests requests that wait for the hub, and maxRequests in all. Its further
+// answers stay at its own nodes, which send them again.
+const maxWaitingRequests, maxRequests = 200, 2_000
+
+var errNotHub = status.Error(codes.FailedPrecondition, "this node does not belong to the hub")
+
+// PassLinks receives the answers of another institution. Only a node of the hub accepts this call.
+func (k *Keeper) PassLinks(ctx context.Context, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
+	if !k.isHubNode() {
+		return nil, errNotHub
+	}
+	return k.receive(ctx, k.Caller(ctx).Institution, answers)
+}
+
+func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
+	results := &apiv1.LinkList{}
+	if err := validateAnswers(answers.Links); err != nil || len(answers.Links) == 0 {
+		return results, err
+	}
+	k.links.Refresh(ctx)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	requests := k.selectLinks(func(link *apiv1.MerchantLink) bool { return link.Institution == sender })
+	all := len(requests)
+	waiting := len(slices.DeleteFunc(requests, func(link *apiv1.MerchantLink) bool { return link.State != stateYes }))
+	for _, answer := range answers.Links {
+		request, isNew, err := k.requestOf(sender, answer)
+		if err != nil {
+			return nil, env.InternalError(err)
+		}
+		if isNew && request.State == stateYes {
+			if all, waiting = all+1, waiting+1; all > maxRequests || waiting > maxWaitingRequests {
+				continue
+			}
+		}
+		if isNew {
+			if err := k.save(request, byThisNode); err != nil {
+				return nil, err
+			}
+		}
+		if request != nil {
+			results.Links = append(results.Links, &apiv1.MerchantLink{Id: answer.Id, State: request.State, Reason: request.Reason, AnsweredMs: answer.AnsweredMs})
+		}
+	}
+	return results, nil
+}
+
+func validateAnswers(answers []*apiv1.MerchantLink) error {
+	if len(answers) > maxLinksPerCall {
+		return status.Errorf(codes.InvalidArgument, "links: %d are given; at most %d are allowed", len(answers), maxLinksPerCall)
+	}
+	for i, answer := range answers {
+		_, err := risk.ParseItemID(answer.CaseListing)
+		if err != nil || len(answer.Merchant.GetToken()) != len(risk.Token{}) || answer.State != stateYes && answer.State != stateNo ||
+			answer.Acquirer != normaliseAcquirer(answer.Acquirer) {
+			return status.Errorf(codes.InvalidArgument, "links[%d]: needs the answer yes or no, the id of a listing, a token of 16 bytes, and an acquirer's code in normal form", i)
+		}
+	}
+	return nil
+}
+
+// requestOf returns the request that follows from an answer. isNew is true if the request has to be saved. If
+// the request is nil, this node does not have the case yet. A request that the node refuses by itself is not saved.
+func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
+	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
+	previous := k.get(id)
+	switch {
+	case previous != nil && (previous.AnsweredMs >= answer.AnsweredMs || previous.State == stateEntered):
+		return previous, false, nil
+	case answer.State == stateNo && previous == nil:
+		return answer, false, nil
+	case answer.State == stateNo:
+		previous.State, previous.Reason, previous.AnsweredMs = stateNo, "", answer.AnsweredMs
+		return previous, true, nil
+	}
+	current := k.currentListings()
+	source, isKnown, err := current.findCase(answer)
+	if err != nil || !isKnown {
+		return nil, false, err
+	}
+	if !current.isCurrent(source) || !isCaseOfSuspect(source) {
+		return &apiv1.MerchantLink{State: stateRefused, Reason: "no_case"}, false, nil
+	}
+	if _, isReported, err := current.findNumber(answer.Merchant.Token, source); err != nil || isReported {
+		return &apiv1.MerchantLink{State: stateRefused, Reason: "already_listed"}, false, err
+	}
+	owner, err := k.findOwner(answer.Acquirer, sender)
+	if err != nil || owner == ownerOther {
+		return &apiv1.MerchantLink{State: stateRefused, Reason: "not_your_merchant"}, false, err
+	}
+	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, source)
+	request.State, request.AnsweredMs, request.Version = stateYes, answer.AnsweredMs, previous.GetVersion()
+	request.Institution, request.IsOwnCode = sender, owner == ownerSame
+	return request, true, nil
+}
+
+// codeOwner says whether an acquirer's code belongs to an institution.
+type codeOwner uint8
+
+const (
+	ownerUnknown codeOwner = iota
+	ownerSame              // the directory of institution codes has the institution's name beside the code
+	ownerOther             // it has the name of another institution with a node instead
+)
+
+func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {
+	directory, err := k.state.InstitutionCodes()
+	if err != nil {
+		return ownerUnknown, err
+	}
+	entryOf := func(name string) int { return directory.Find(1<<risk.KindMerchant, normaliseAcquirer(name)) }
+	entry := entryOf(acquirer)
+	switch {
+	case entry < 0:
+		return ownerUnknown, nil
+	case entry == entryOf(institution):
+		return ownerSame, nil
+	}
+	nodes, err := k.Nodes()
+	if slices.ContainsFunc(nodes, func(n *risk.PutNode) bool { return entryOf(n.Institution) == entry }) {
+		return ownerOther, err
+	}
+	return ownerUnknown, err
+}

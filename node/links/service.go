@@ -1,0 +1,144 @@
+package links
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
+)
+
+const maxMerchantsPerCall = 20_000
+
+var errNoLink = wire.Refuse(codes.NotFound, bilingual.Errorf("没有该编号的待确认商户，其案件可能已结束；请用 risknet link list 查看",
+	"id: there is no such question or request; its case may have ended, see risknet link list"))
+
+// WatchMerchants saves merchants with their credit codes, and returns the open questions about them.
+func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRequest) (*apiv1.LinkList, error) {
+	if len(req.Merchants) > maxMerchantsPerCall {
+		return nil, status.Errorf(codes.InvalidArgument, "merchants: %d are given; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
+	}
+	list, numbers := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
+	for i, pair := range req.Merchants {
+		if len(pair.Merchant) != len(risk.Token{}) || len(pair.Company) != len(risk.Token{}) {
+			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: needs the tokens of number and credit code, with 16 bytes each", i)
+		}
+		list[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
+		list[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
+		numbers[list[i].number] = true
+	}
+	k.merchants.Refresh(ctx)
+	if err := k.saveWatched(list, req.Anew); err != nil || len(list) == 0 {
+		return &apiv1.LinkList{}, err
+	}
+	k.links.Refresh(ctx)
+	questions, err := k.findQuestions(slices.Values(list))
+	if err != nil {
+		k.mustSearch.Store(true)
+		return nil, env.InternalError(err)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err := k.ask(questions); err != nil {
+		return nil, err
+	}
+	return &apiv1.LinkList{Links: k.selectLinks(func(link *apiv1.MerchantLink) bool {
+		return link.State == stateAsked && numbers[risk.Token(link.Merchant.Token)]
+	})}, nil
+}
+
+// ListLinks returns questions and requests. They include the questions about checks that this node has just answered.
+func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*apiv1.LinkList, error) {
+	for _, state := range req.States {
+		if entryKinds[state] == "" {
+			return nil, status.Errorf(codes.InvalidArgument, "states: %q must be asked, no, yes, entered, refused or ended", state)
+		}
+	}
+	k.links.Refresh(ctx)
+	if err := k.update(); err != nil {
+		return nil, env.InternalError(err)
+	}
+	if req.Id != "" && k.get(req.Id) == nil {
+		return nil, errNoLink
+	}
+	return &apiv1.LinkList{Links: k.selectLinks(func(link *apiv1.MerchantLink) bool {
+		return (len(req.States) == 0 || slices.Contains(req.States, link.State)) && (req.Id == "" || link.Id == strings.TrimPrefix(req.Id, entryPrefix))
+	})}, nil
+}
+
+// AnswerLink saves the institution's answer. The answer can be changed until the hub has entered the link.
+func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (*apiv1.MerchantLink, error) {
+	if req.Answer != stateYes && req.Answer != stateNo {
+		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be yes or no", req.Answer)
+	}
+	net, err := k.state.Network()
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	defer signal(k.deliverySignal)
+	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
+		switch {
+		case link.Institution != "":
+			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: is the request of an acquirer; use risknet link enter or risknet link refuse"))
+		case link.State == req.Answer, link.State == stateEntered && req.Answer == stateYes:
+			return false, nil
+		case link.State == stateEntered:
+			return false, refuse(bilingual.Errorf("清算机构已登记该关联（名单记录 %s）；如有误，请用 risknet complaint open 提出申诉",
+				"id: the hub has entered the link as listing %s; if it is wrong, use risknet complaint open", link.Listing))
+		case req.Answer == stateYes && net != nil && net.Protocol < risk.LinkProtocol:
+			return false, refuse(bilingual.Errorf("网络协议升级到版本 %d 后才能关联商户，当前为版本 %d；由清算机构升级",
+				"protocol: a link needs protocol %d, and the network uses protocol %d; answer again when the hub has raised it", risk.LinkProtocol, net.Protocol))
+		}
+		link.IsDelivered = req.Answer == stateNo && link.State != stateYes
+		link.State, link.Reason, link.AnsweredMs = req.Answer, "", max(k.Now().UnixMilli(), link.AnsweredMs+1)
+		return true, nil
+	})
+}
+
+// RefuseLink saves the hub's refusal of a request. The acquirer's node gets it with its next call.
+func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (*apiv1.MerchantLink, error) {
+	if !slices.Contains([]string{"other_merchant", "evidence_missing", "not_your_merchant"}, req.Reason) {
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有 %q 这种原因，请使用 other_merchant、evidence_missing 或 not_your_merchant",
+			"reason: %q must be other_merchant, evidence_missing or not_your_merchant", req.Reason))
+	}
+	return k.change(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
+		if link.Institution == "" || link.State != stateYes && link.State != stateRefused {
+			return false, refuse(bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），请用 risknet link list 查看", "id: is no request that waits for the hub (its state is %s); see risknet link list", link.State))
+		}
+		link.State, link.Reason = stateRefused, req.Reason
+		return true, nil
+	})
+}
+
+func refuse(err error) error { return wire.Refuse(codes.FailedPrecondition, err) }
+
+// change lets a person change a link, after the link was compared with the present listings.
+func (k *Keeper) change(ctx context.Context, id string, edit func(*apiv1.MerchantLink) (hasChanged bool, err error)) (*apiv1.MerchantLink, error) {
+	k.links.Refresh(ctx)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if link := k.get(id); link != nil {
+		if err := k.updateLink(link); err != nil {
+			return nil, env.InternalError(err)
+		}
+	}
+	link := k.get(id)
+	if link == nil {
+		return nil, errNoLink
+	}
+	hasChanged, err := edit(link)
+	if err == nil && hasChanged {
+		err = k.save(link, byThisNode)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return link, nil
+}
