@@ -116,9 +116,14 @@ func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader
 		return nil, err
 	}
 	var tokens []risk.Asked
-	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, _ string) { tokens = append(tokens, lookup) })
-	slices.SortFunc(tokens, func(lookup, b risk.Asked) int { return bytes.Compare(lookup.Token[:], b.Token[:]) })
-	return slices.Compact(tokens), err
+	err = keys.eachSubject(kind, rows, exact, reject, func(asked risk.Asked, _ string) { tokens = append(tokens, asked) })
+	return sortedTokens(tokens), err
+}
+
+// sortedTokens sorts tokens, and removes duplicates.
+func sortedTokens(tokens []risk.Asked) []risk.Asked {
+	slices.SortFunc(tokens, func(a, b risk.Asked) int { return bytes.Compare(a.Token[:], b.Token[:]) })
+	return slices.Compact(tokens)
 }
 
 // maxSubjects is the maximum number of subjects that a node watches.
@@ -126,7 +131,15 @@ const maxSubjects = 2_000_000
 
 // eachSubject calls visit with the token and the text of each identifier. It returns an error if
 // the file has no identifiers, or more than a node can watch.
-func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, value string)) error {
+func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(asked risk.Asked, value string)) error {
+	at := subjectColumn(rows, kind)
+	return k.eachSubjectRow(kind, rows, exact, reject, func(asked risk.Asked, row Row) {
+		visit(asked, strings.Clone(row.Cells[at])) // a copy, because the cell shares the memory of the line
+	})
+}
+
+// eachSubjectRow is like eachSubject, but calls visit with the whole record.
+func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(asked risk.Asked, row Row)) error {
 	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
@@ -153,7 +166,7 @@ func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, rejec
 			return bilingual.Errorf("文件：超过 %d 个主体，即节点可关注的上限，请减少",
 				"file: has more than %d subjects, and a node cannot watch more; give fewer", maxSubjects)
 		}
-		visit(lookup, strings.Clone(row.Cells[col])) // do not retain the whole line
+		visit(lookup, row)
 	}
 	if count == 0 && rejected == 0 {
 		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier a line, or a table with a column of them", kind)

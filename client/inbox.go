@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -74,6 +75,9 @@ func SettleEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handl
 		if err != nil {
 			return nil, err
 		}
+		if measure != 0 && entry.IsLink {
+			return nil, errors.New("action: the listing is a link, and the ledger would have your reporting id beside the merchant's number; leave it out")
+		}
 		if measure != 0 && !TellsOthers(entry) {
 			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is about no listing of others"))
 		}
@@ -101,9 +105,9 @@ var notSharedReasons = func() map[string]string {
 
 // TellsOthers reports whether measures and findings on this entry are shared with other
 // institutions. That is the case if it concerns a single current listing of another institution,
-// rather than a whole import.
+// rather than a whole import. A link is left out, because its acquirer must not appear in the ledger.
 func TellsOthers(entry *apiv1.InboxEntry) bool {
-	return entry.GetUndoTo() == 0 && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
+	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
 
 // TellOfEntry publishes our measure and finding on the entry's listing. It returns false and does

@@ -56,6 +56,7 @@ var (
 	objectionTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
 	complaintTopic = &entryTopic{"complaints", objectionTopic.badge, phrase{}}
 	customerTopic  = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
+	linkTopic      = &entryTopic{"links", phrase{"Moved merchants", "商户关联"}, phrase{}}
 	reportTopic    = &entryTopic{"reports", phrase{"Your reports", "本机构报送"}, phrase{}}
 	paymentTopic   = &entryTopic{"payments", phrase{"Payments", "交易"}, phrase{}}
 	productTopic   = &entryTopic{"products", phrase{"Products", "产品"}, phrase{}}
@@ -98,6 +99,12 @@ var entryKinds = []entryKind{
 	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, within12Hours, false, false},
 	{"products_asked", productTopic, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, openButton, within12Hours, false, false},
 	{"subject_listed", customerTopic, phrase{"A customer of yours was listed", "一个本机构客户被列入名单"}, phrase{"%d customers of yours were listed", "%d 个本机构客户被列入名单"}, lookButton, within12Hours, false, false},
+	{"link_asked", linkTopic, phrase{"Does a merchant of yours belong to a case?", "请确认一家本机构商户是否属于已报送案件"}, phrase{"Do %d merchants of yours belong to cases?", "请确认 %d 家本机构商户是否属于已报送案件"}, answerButton, within12Hours, false, false},
+	{"link_requested", linkTopic, phrase{"An acquirer has found a reported merchant under a new number", "收单机构申请将新商户编号关联至案件"}, phrase{"Acquirers have found %d reported merchants under new numbers", "收单机构申请将 %d 个新商户编号关联至案件"}, decideButton, within12Hours, false, false},
+	{"link_entered", linkTopic, phrase{"The hub has linked a merchant of yours to a case", "清算机构已将一家本机构商户关联至案件"}, phrase{"The hub has linked %d merchants of yours to cases", "清算机构已将 %d 家本机构商户关联至案件"}, lookButton, within7Days, false, false},
+	{"link_refused", linkTopic, phrase{"The hub has refused to link a merchant to a case", "清算机构已驳回商户关联申请"}, phrase{"The hub has refused to link %d merchants to cases", "清算机构已驳回 %d 项商户关联申请"}, lookButton, within7Days, false, false},
+	{"link_ended", linkTopic, phrase{"The link of a merchant to a case has ended", "商户与案件的关联已结束"}, phrase{"The links of %d merchants to cases have ended", "%d 家商户与案件的关联已结束"}, lookButton, within7Days, false, false},
+	{"link_passed", linkTopic, phrase{"You have asked the hub to link a merchant to a case", "已申请将商户关联至案件"}, phrase{"You have asked the hub to link %d merchants to cases", "已申请将 %d 家商户关联至案件"}, lookButton, within30Days, false, false},
 	{"listings_doubted", reportTopic, phrase{"New listings may be wrong", "一批新增名单记录可能有误"}, phrase{"%d imports may be wrong", "%d 次批量导入可能有误"}, lookButton, within3Hours, true, false},
 	{"import_hits_payees", reportTopic, phrase{"A list that you have imported names many payees of the last days", "本机构导入的名单中有大量近期收款方"}, phrase{"%d lists that you have imported name many payees of the last days", "本机构导入的 %d 份名单中有大量近期收款方"}, lookButton, within3Hours, true, false},
 	{"payments_can_go_on", paymentTopic, phrase{"%d payments that rules had stopped can go on", "%d 笔被规则拦截的交易现可继续"}, phrase{"Payments that rules had stopped can go on", "有被规则拦截的交易现可继续"}, lookButton, within3Hours, false, false},

@@ -79,7 +79,8 @@ type inboxEntry struct {
 	CanTakeOver             bool   // a colleague has taken the entry
 	Waits                   bool   // only an answer to the partner settles the entry
 	Words                   []string
-	Undo                    string // the command that takes back the institution's listings
+	LinkChoices             []option // buttons that decide whether a merchant belongs to a case
+	Undo                    string   // the command that takes back the institution's listings
 }
 
 // results returns the choices for the result of an entry that a person settles.
@@ -149,6 +150,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 		case e.Outcome != "":
 			row.Ended = v.lookupLabel(stateTexts, e.Outcome)
 		}
+		row.LinkChoices, row.Waits = v.linkChoices(e.MerchantLink), row.Waits || e.MerchantLink.WaitsForDecision()
 		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.Person)
 		row.Words, row.Undo = v.formatAll(explain.Entry(e)), explain.UndoCommandOf(e)
 		page.Entries = append(page.Entries, row)
@@ -274,7 +276,11 @@ func (c *Console) watchCustomers(v *visit) error {
 		return c.showInboxError(v, httpStatus(err), err)
 	}
 	c.identifiers.add(named)
-	return c.showInbox(v, http.StatusOK, &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)})
+	page := &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)}
+	if kind == risk.KindMerchant {
+		return c.watchCreditCodes(v, page)
+	}
+	return c.showInbox(v, http.StatusOK, page)
 }
 
 // readCustomers reads the customers from the form. It leaves out lines that cannot be read only if

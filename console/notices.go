@@ -8,7 +8,7 @@ import (
 
 // noticeKinds are the kinds of inbox entries that only report progress on one of the institution's
 // requests. They require no action.
-var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_ended", "product_asked"}
+var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_ended", "product_asked", "link_passed"}
 
 // hubNoticeKinds are notices only at the hub, because the hub made these changes itself.
 var hubNoticeKinds = []string{"rules_changed", "partner_suspended", "partner_exited", "partner_resumed"}

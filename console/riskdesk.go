@@ -88,6 +88,8 @@ func (c *Console) riskPages() pages {
 		"POST /inbox-watch": c.watchCustomers,
 		"POST /inbox-name":  c.changeUserName,
 
+		"POST /inbox-link/{id}": c.decideLink,
+
 		"GET /month":       c.monthPage,
 		"GET /month.csv":   c.monthCSV,
 		"GET /month.xlsx":  c.monthWorkbook,

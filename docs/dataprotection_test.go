@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -56,8 +57,9 @@ func TestPagesForLawyersHaveTheTimesOfTheCode(t *testing.T) {
 		partner.Keep,                       // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
-		millis(check.IdleMillis),   // payment counters
-		retention,                  // an institution's exceptions
+		millis(check.IdleMillis),            // payment counters
+		retention,                           // an institution's exceptions
+		links.OnboardedRetention, retention, // credit codes of merchants, and a no to a withdrawn case
 		inbox.Keep, inbox.KeepDone, // inbox
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}

@@ -32,6 +32,8 @@ func Entry(e *apiv1.InboxEntry) (list []Text) {
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):
 		return explainEscrow(e)
+	case e.MerchantLink != nil:
+		list = append(list, Link(e.MerchantLink))
 	case e.What == "word_lost_weight":
 		reason, isKnown := lossReasons[e.Reason]
 		if !isKnown { // a reason from a newer node

@@ -70,12 +70,14 @@ subjects of the row can stop the payment. If they do not, the row is an error.
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if o.file != "" {
+				defer noteLinkQuestions(cmd, c, &o)
 				return checkFile(cmd, c, o)
 			}
 			answer, err := c.Check(cmd.Context(), &o.question)
 			if err != nil {
 				return err
 			}
+			defer noteLinkQuestions(cmd, c, &o)
 			out := apiv1.AnswerOf(answer)
 			if err := emit(cmd, out, func(w io.Writer) { printCheck(w, out) }); err != nil || !o.exitCode {
 				return err

@@ -71,6 +71,7 @@ func commandMap() []commandGroup {
 		{listsTitle, []commandEntry{
 			{newListCommand, map[string]string{reportingRoles: "import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},
 			{newComplaintCommand, map[string]string{reportingRoles: "open notice answer share", hub: "take decide erase", allRoles: "list show closed"}},
+			{newLinkCommand, map[string]string{ownNodeRoles: "list", reportingRoles: "yes no", hub: "enter refuse"}},
 			{newOverrideCommand, map[string]string{ownNodeRoles: "put remove", allRoles: "list"}},
 			{newFeedbackCommand, nil},
 			{newProtectCommand, map[string]string{hub: "add end", allRoles: "list"}},

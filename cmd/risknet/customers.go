@@ -41,6 +41,8 @@ type customerList struct {
 	tokens     []risk.Asked // tokens alone, if the identifiers were not requested
 	faults     []string     // the first unreadable lines, with the reason
 	faultCount int          // number of unreadable lines
+
+	creditCodes *client.CreditCodes // of merchants, if the identifiers were not requested
 }
 
 // read reads the customers in a file. If names is true, it also keeps their identifiers. It skips
@@ -70,7 +72,7 @@ func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, k
 	if keepsIdentifiers {
 		customers.names, err = c.ReadNamed(cmd.Context(), kind, rows, *f.exact, reject)
 	} else {
-		customers.tokens, err = c.ReadTokens(cmd.Context(), kind, rows, *f.exact, reject)
+		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
 	}
 	noteRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.names) == 0 {
@@ -95,4 +97,18 @@ func (customers *customerList) noteFaults(cmd *cobra.Command, path string) {
 	if customers.faultCount > 0 {
 		note(cmd, "%s of %s left out: %s", countText(customers.faultCount, "line"), path, customers.firstFaults())
 	}
+}
+
+// watchCreditCodes gives the node the credit codes of watched merchants, and returns the open questions whether one of
+// these merchants belongs to a case.
+func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
+	if list := customers.creditCodes; list != nil && list.Unread > 0 {
+		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(list.Unread, "credit code"), list.FirstUnread)
+	}
+	questions, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
+	if client.LacksLinks(err) {
+		note(cmd, "warning: %v; upgrade your nodes", err)
+		return nil, nil
+	}
+	return linkRows(questions, numbers), err
 }

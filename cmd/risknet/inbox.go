@@ -73,6 +73,7 @@ type inboxJSON struct {
 	GroupSize uint32 `json:"group_size,omitempty"`
 
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // how the payments ended that the rule has refused
+	Link     *linkJSON     `json:"link,omitempty"`     // whether a merchant's number belongs to a case
 
 	texts []explain.Text
 }
@@ -85,7 +86,7 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
-		Escrow: e.Escrow, Refusals: refusalsRow(e.Refusals), texts: explain.Entry(e)}
+		Escrow: e.Escrow, Refusals: refusalsRow(e.Refusals), Link: linkRow(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
@@ -134,6 +135,9 @@ func (j inboxJSON) print(w io.Writer) {
 	}
 	if command := j.holdCommandOf(); command != "" {
 		parts = append(parts, command)
+	}
+	if j.Link != nil {
+		parts = []string{j.Link.text()}
 	}
 	if j.Undo != "" {
 		parts = append(parts, "to take it back: "+j.Undo)
@@ -318,6 +322,15 @@ func handleEntries(cmd *cobra.Command, args []string, file string, in *apiv1.Han
 type watchedSubjectsJSON struct {
 	Watched uint64 `json:"watched"`
 	Kind    string `json:"kind"`
+
+	Questions []*linkJSON `json:"questions,omitempty"` // merchants that may belong to a case
+}
+
+func (j *watchedSubjectsJSON) print(w io.Writer) {
+	fmt.Fprintf(w, "%s watched\n", countText(int(j.Watched), "subject"))
+	for _, line := range questionLines(j.Questions) {
+		fmt.Fprintln(w, line)
+	}
 }
 
 func newInboxWatchCommand() *cobra.Command {
@@ -327,7 +340,10 @@ suspended or cleared. The file is as for risknet list import: one identifier a l
 
 The node gets tokens and no identifiers, and no other institution gets them. They replace the tokens
 of the same kind from before. If the file is empty or has a line that cannot be read, the earlier
-tokens stay. Name all customers again after a new token epoch.`,
+tokens stay. Name all customers again after a new token epoch.
+
+If a table of merchants has a column of credit codes, you are asked about each merchant whose credit
+code is in a case without its number; see risknet link.`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
 		Args:    cobra.MaximumNArgs(1)}
 	customers := customerFlags(cmd, "kind of the identifiers")
@@ -357,7 +373,13 @@ tokens stay. Name all customers again after a new token epoch.`,
 			if err != nil {
 				return err
 			}
-			return emit(cmd, watchedSubjectsJSON{n, kind.String()}, func(w io.Writer) { fmt.Fprintf(w, "%s watched\n", countText(int(n), "subject")) })
+			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
+			if kind == risk.KindMerchant {
+				if out.Questions, err = identifiers.watchCreditCodes(cmd, c); err != nil {
+					return err
+				}
+			}
+			return emit(cmd, out, out.print)
 		})
 	}
 	return cmd

@@ -1,0 +1,115 @@
+package client
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// CreditCodes has the merchants of a table that also has their credit codes. Nodes get only tokens.
+type CreditCodes struct {
+	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the first one.
+	// The merchants of these lines are still watched.
+	Unread      int
+	FirstUnread error
+
+	merchants []merchantWithCode
+}
+
+type merchantWithCode struct {
+	epoch           risk.Epoch
+	number, company risk.Token
+	value           string // the number in normal form
+}
+
+// add adds the merchant of a row, with one pair of tokens for each epoch in use.
+func (list *CreditCodes) add(keys *Keyring, row Row, numberAt, companyAt int) {
+	if companyAt < 0 || row.Cells[companyAt] == "" {
+		return
+	}
+	number, err := token.Normalise(risk.KindMerchant, row.Cells[numberAt])
+	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyAt])
+	if err = errors.Join(err, companyErr); err != nil {
+		if list.Unread++; list.Unread == 1 {
+			list.FirstUnread = fmt.Errorf("line %d: %w", row.Line, withoutKind(err))
+		}
+		return
+	}
+	companies, value := keys.ring.Listed(company), strings.Clone(number.Value)
+	for i, asked := range keys.ring.Listed(number) {
+		list.merchants = append(list.merchants, merchantWithCode{asked.Epoch, asked.Token, companies[i].Token, value})
+	}
+}
+
+// ReadWatched is like [Client.ReadTokens]. For a table of merchants, it also returns their credit codes.
+func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, *CreditCodes, error) {
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	list, numberAt, companyAt := &CreditCodes{}, subjectColumn(rows, kind), -1
+	if kind == risk.KindMerchant {
+		companyAt = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
+	}
+	var tokens []risk.Asked
+	err = keys.eachSubjectRow(kind, rows, exact, reject, func(asked risk.Asked, row Row) {
+		tokens = append(tokens, asked)
+		list.add(keys, row, numberAt, companyAt)
+	})
+	return sortedTokens(tokens), list, err
+}
+
+// maxWatchedMerchants is the largest number of merchants in one message.
+const maxWatchedMerchants = 20_000
+
+// WatchCreditCodes replaces the watched merchants with credit codes. It returns the open questions whether one of
+// them belongs to a case, and the numbers of these merchants. The list may be nil.
+func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers Named, err error) {
+	var merchants []merchantWithCode
+	if list != nil {
+		merchants = list.merchants
+	}
+	numbers = Named{}
+	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
+		part := merchants[:min(len(merchants), maxWatchedMerchants)]
+		merchants = merchants[len(part):]
+		in, values := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
+		for i := range part {
+			m := &part[i]
+			values[string(m.number[:])] = m.value
+			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
+				Acquirer: acquirerIn(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
+		}
+		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
+			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
+		})
+		if LacksLinks(err) && len(part) == 0 {
+			return nil, numbers, nil
+		}
+		if err != nil {
+			return questions, numbers, fmt.Errorf("the merchants are watched, but not all of their credit codes are compared with cases: %w", err)
+		}
+		for _, question := range out.Links {
+			numbers[hex.EncodeToString(question.Merchant.GetToken())] = values[string(question.Merchant.GetToken())]
+		}
+		questions = append(questions, out.Links...)
+	}
+	return questions, numbers, nil
+}
+
+// LacksLinks reports whether a call about links has failed because the node is too old, or belongs to another
+// institution.
+func LacksLinks(err error) bool {
+	call, ok := errors.AsType[*CallError](err)
+	return ok && (call.Status.Code() == codes.Unimplemented || call.Status.Code() == codes.PermissionDenied)
+}

@@ -1,0 +1,166 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+)
+
+// If a merchant moves to another acquirer, this acquirer is asked whether the new number belongs to the merchant's
+// case. After a yes, the hub lists the new number. This listing is a link; see [risk.LinkOrigin].
+
+// The reason of a link in the answer to a check.
+const (
+	linkNote   = "this merchant was reported under another number; its acquirer has confirmed that it is the same merchant"
+	linkNoteZH = "该商户曾以其他商户编号被报送，其收单机构已确认为同一商户"
+)
+
+// Links returns the institution's questions about merchants and, for the hub, the requests of acquirers. Without
+// states, it returns all.
+func (c *Client) Links(ctx context.Context, states ...string) ([]*apiv1.MerchantLink, error) {
+	return c.listLinks(ctx, &apiv1.ListLinksRequest{States: states})
+}
+
+func (c *Client) listLinks(ctx context.Context, in *apiv1.ListLinksRequest) ([]*apiv1.MerchantLink, error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
+		return apiv1.NewLinksClient(conn).ListLinks(ctx, in)
+	})
+	return out.GetLinks(), err
+}
+
+// LinkQuestions returns the open questions about the merchants of a check. If the check names no merchant, it
+// returns all open questions.
+func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.MerchantLink, error) {
+	list, err := c.Links(ctx, "asked")
+	if err != nil || len(list) == 0 {
+		return nil, err
+	}
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var numbers []risk.Asked
+	for _, s := range q.subjects {
+		if s.subject.Kind == risk.KindMerchant && s.err == nil {
+			numbers = append(numbers, keys.ring.Itself(s.subject)...)
+		}
+	}
+	return slices.DeleteFunc(list, func(link *apiv1.MerchantLink) bool {
+		return len(numbers) > 0 && !slices.ContainsFunc(numbers, func(a risk.Asked) bool { return slices.Equal(a.Token[:], link.Merchant.GetToken()) })
+	}), nil
+}
+
+// NamesKind reports whether a check has a subject of a kind.
+func (q *Question) NamesKind(kind risk.Kind) bool {
+	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.subject.Kind == kind })
+}
+
+// AnswerLink answers yes or no to the question whether a merchant's number belongs to a case.
+func (c *Client) AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.MerchantLink, error) {
+		return apiv1.NewLinksClient(conn).AnswerLink(ctx, &apiv1.AnswerLinkRequest{Id: id, Answer: answer})
+	})
+}
+
+// RefuseLink refuses the request of an acquirer. Only the hub may call it.
+func (c *Client) RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error) {
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.MerchantLink, error) {
+		return apiv1.NewLinksClient(conn).RefuseLink(ctx, &apiv1.RefuseLinkRequest{Id: id, Reason: reason})
+	})
+}
+
+// EnterLink lists the merchant of an acquirer's request as a link to its case. Only the hub may call it. If the link
+// was entered before, EnterLink changes nothing.
+func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+	list, err := c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
+	if err != nil {
+		return nil, err
+	}
+	if len(list) != 1 || list[0].Institution == "" {
+		return nil, bilingual.Errorf("这不是收单机构的申请；仅清算机构可登记关联，收单机构请用 risknet link yes 答复",
+			"id: is no request of an acquirer; only the hub enters links, and an acquirer answers with risknet link yes")
+	}
+	request := list[0]
+	if request.State == "entered" {
+		return request, nil
+	}
+	if request.State != "yes" {
+		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request does not wait for the hub (its state is %s); the acquirer has to answer yes again", request.State)
+	}
+	item, body, err := c.newLinkItem(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	author, err := c.Author(ctx)
+	if err != nil {
+		return nil, err
+	}
+	receipt, err := author.Do(ctx, &risk.Listings{}, []risk.Item{item}, []risk.Body{body})
+	if err != nil {
+		return nil, err
+	}
+	if outcome := receipt.Outcomes[0]; outcome.Status == risk.Refused.String() {
+		return nil, linkRefusal(outcome.Refusal, request)
+	}
+	if list, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id}); err == nil && len(list) == 1 && list[0].State == "entered" {
+		return list[0], nil
+	}
+	if receipt.Outcomes[0].Status != risk.Created.String() { // the merchant has too many listings of the hub
+		return nil, linkRefusal(risk.TooMany.String(), request)
+	}
+	request.State, request.Listing = "entered", receipt.Outcomes[0].Listing
+	return request, nil
+}
+
+// newLinkItem returns the item that lists the merchant of a request. It copies neither the notes of the case nor its
+// instructions for appeals, because they may name the first reporter.
+func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (item risk.Item, body risk.Body, err error) {
+	listings, err := c.ListingsOf(ctx, risk.KindCompany.String(), []*apiv1.AskedToken{request.Company})
+	if err != nil {
+		return item, body, err
+	}
+	at := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == request.CaseListing })
+	if at < 0 {
+		return item, body, linkRefusal(risk.Ended.String(), request)
+	}
+	source := listings[at]
+	item, reported, err := itemAndBody(source)
+	sourceID, idErr := risk.ParseItemID(source.Id)
+	if err = cmp.Or(err, idErr); err != nil {
+		return item, body, fmt.Errorf("listing %s: %w", source.Id, err)
+	}
+	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: reported.Part, Action: risk.StepUp, Phases: reported.Phases, Purposes: reported.Purposes,
+		OccurredFrom: reported.OccurredFrom, OccurredTo: reported.OccurredTo, Effective: reported.Effective, Tier: reported.Tier,
+		Exit: risk.DefaultExit(), Note: linkNote, NoteZH: linkNoteZH}
+	copy(content.Token[:], request.Merchant.GetToken())
+	data, err := content.Encode()
+	if err != nil {
+		return item, body, withoutKind(err)
+	}
+	body = risk.NewBody(data)
+	item.Kind, item.Origin, item.Commitment = risk.KindMerchant, risk.LinkOrigin(sourceID), body.Commit()
+	item.Expiry, item.SourceDate = source.ExpiresAtMs, source.SourceDateMs
+	return item, body, nil
+}
+
+// linkRefusal explains why the network has refused a link.
+func linkRefusal(refusal string, request *apiv1.MerchantLink) error {
+	switch refusal {
+	case risk.Ended.String(), risk.NotFound.String(), risk.BadExpiry.String():
+		return bilingual.Errorf("名单记录 %s 的案件已结束或已暂停，不能关联", "id: the case of listing %s has ended or is suspended, so nothing can be linked to it", request.CaseListing)
+	case risk.Cleared.String():
+		return bilingual.Errorf("同一关联此前已作为误报解除；请驳回该申请", "id: the same link has been lifted as an error; refuse the request")
+	case risk.TooMany.String():
+		return bilingual.Errorf("该案件或该商户的关联过多；请驳回该申请，由收单机构自行报送", "id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
+	case risk.EpochClosed.String():
+		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the token key of the request is not in use any more; refuse it, and let the acquirer name its merchants again")
+	}
+	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); it needs a key of the hub, and protocol %d", refusal, risk.LinkProtocol)
+}

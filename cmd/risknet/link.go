@@ -1,0 +1,210 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
+)
+
+func newLinkCommand() *cobra.Command {
+	return newNoun("link", "Link the new number of a merchant that has moved to its case",
+		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
+}
+
+const linkJSONHelp = `
+
+JSON: [{"id","state","value","acquirer","case_listing","code","listing","reason","delivered","from",
+"own_code"}]; the state is asked, no, yes, entered, refused or ended.`
+
+type linkJSON struct {
+	ID          string `json:"id"`
+	State       string `json:"state"`
+	Value       string `json:"value,omitempty"` // the merchant's number, if this computer knows it
+	Acquirer    string `json:"acquirer,omitempty"`
+	CaseListing string `json:"case_listing"`
+	Code        uint32 `json:"code"`
+	Listing     string `json:"listing,omitempty"`
+	Reason      string `json:"reason,omitempty"`
+	IsDelivered bool   `json:"delivered,omitempty"` // the hub has the yes
+	From        string `json:"from,omitempty"`      // at the hub: the institution that has answered
+	IsOwnCode   bool   `json:"own_code,omitempty"`  // at the hub: the acquirer's code belongs to it
+
+	link *apiv1.MerchantLink
+}
+
+func linkRow(link *apiv1.MerchantLink, names client.Named) *linkJSON {
+	if link == nil {
+		return nil
+	}
+	return &linkJSON{ID: link.Id, State: link.State, Value: names.Of(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
+		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsOwnCode: link.IsOwnCode, link: link}
+}
+
+func linkRows(links []*apiv1.MerchantLink, names client.Named) []*linkJSON {
+	rows := []*linkJSON{}
+	for _, link := range links {
+		rows = append(rows, linkRow(link, names))
+	}
+	return rows
+}
+
+// text describes a link on one line, with the commands that decide about it.
+func (j *linkJSON) text() string {
+	subject := inLocale("merchant", "商户")
+	if j.Value != "" {
+		subject += " " + j.Value
+	}
+	state := explain.Link(j.link)
+	text := subject + inLocale(": ", "：") + inLocale(state.String(), state.Chinese())
+	if commands, mustDecide := explain.LinkCommands(j.link); mustDecide {
+		text += inLocale(" ("+commands.String()+")", "（"+commands.Chinese()+"）")
+	}
+	return oneLine(text)
+}
+
+func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
+	return emit(cmd, rows, func(w io.Writer) {
+		for _, row := range rows {
+			fmt.Fprintf(w, "%s  %-7s  %s\n", oneLine(row.ID), oneLine(row.State), row.text())
+		}
+		if len(rows) == 0 {
+			fmt.Fprintln(w, inLocale("no link waits", "没有待处理的商户关联"))
+		}
+	})
+}
+
+// shownQuestions is the largest number of questions that a command prints beside its result.
+const shownQuestions = 20
+
+// questionLines returns a line for each of the first questions, and one that counts the rest.
+func questionLines(rows []*linkJSON) (lines []string) {
+	for _, row := range rows[:min(len(rows), shownQuestions)] {
+		lines = append(lines, row.text())
+	}
+	if more := len(rows) - shownQuestions; more > 0 {
+		lines = append(lines, fmt.Sprintf(inLocale("and %d more: risknet link list", "另有 %d 项：risknet link list"), more))
+	}
+	return lines
+}
+
+// noteLinkQuestions prints the open questions after checks for onboarding. It only warns of an error, because the
+// checks were answered, and the inbox has the questions too.
+func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
+	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
+	if purpose != risk.PurposeOnboarding || o.file == "" && (!o.question.NamesKind(risk.KindMerchant) || !o.question.NamesKind(risk.KindCompany)) {
+		return
+	}
+	questions, err := c.LinkQuestions(cmd.Context(), &o.question)
+	if err != nil && !client.LacksLinks(err) {
+		note(cmd, inLocale("warning: questions about merchants that have moved are not shown; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
+	}
+	for _, line := range questionLines(linkRows(questions, nil)) {
+		note(cmd, "%s", line)
+	}
+}
+
+func newLinkListCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List the questions whether a merchant's number belongs to a case",
+		Long: `If the credit code of one of your merchants is in a case, and its number is not, you are asked
+whether the number belongs to the case. Your nodes learn number and credit code from risknet inbox
+watch, and from checks with --purpose onboarding. The hub sees the requests of all acquirers.` + linkJSONHelp,
+		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
+	all := cmd.Flags().Bool("all", false, "also links about which nobody has to decide any more")
+	names := cmd.Flags().String("names", "", "`file` of your merchants, to show their numbers; it stays on this machine")
+	customers := customerFlags(cmd, "kind of the identifiers in --names")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return withNode(cmd, func(c *client.Client) error {
+			identifiers, states := &customerList{}, []string{"asked", "yes"}
+			if *names != "" {
+				var err error
+				if identifiers, err = customers.read(cmd, c, *names, true); err != nil {
+					return err
+				}
+				identifiers.noteFaults(cmd, *names)
+			}
+			if *all {
+				states = nil
+			}
+			links, err := c.Links(cmd.Context(), states...)
+			if err != nil {
+				return err
+			}
+			return emitLinks(cmd, linkRows(links, identifiers.names))
+		})
+	}
+	return cmd
+}
+
+// newLinkDecision completes a command that decides about each link that it names. If one fails, the others are still
+// decided.
+func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
+	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
+	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
+		return withNode(cmd, func(c *client.Client) error {
+			var links []*apiv1.MerchantLink
+			var faults []error
+			for _, id := range ids {
+				link, err := decide(c, cmd.Context(), id)
+				switch {
+				case err == nil:
+					links = append(links, link)
+				case len(ids) == 1:
+					return err
+				default:
+					faults = append(faults, fmt.Errorf("%s: %w", id, err))
+				}
+			}
+			if len(links) > 0 {
+				faults = append(faults, emitLinks(cmd, linkRows(links, nil)))
+			}
+			return errors.Join(faults...)
+		})
+	}
+	return cmd
+}
+
+func newLinkYesCommand() *cobra.Command {
+	return newLinkDecision(&cobra.Command{Use: "yes ID...", Short: "Answer that a merchant's number belongs to the case",
+		Long: `Your node passes the answer to the hub, as tokens. The number is listed when the hub has entered the
+link, and your inbox tells you the decision. The ledger does not name your institution.`,
+		Example: "  risknet link yes 3f9c01d27ab4"},
+		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+			return c.AnswerLink(ctx, id, "yes")
+		})
+}
+
+func newLinkNoCommand() *cobra.Command {
+	return newLinkDecision(&cobra.Command{Use: "no ID...", Short: "Answer that a merchant's number does not belong to the case",
+		Long: `You are not asked again about this number and this case. No other institution learns of the answer,
+unless it takes back a yes that the hub has not entered yet.`,
+		Example: "  risknet link no 3f9c01d27ab4"},
+		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+			return c.AnswerLink(ctx, id, "no")
+		})
+}
+
+func newLinkEnterCommand() *cobra.Command {
+	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "List the merchant of an acquirer's request, as the hub",
+		Long: `Lists the new number as a link to its case, with one key of the hub. A link alone leads to step_up
+at most, and ends with its case. risknet list lift ends a wrong link.`,
+		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
+}
+
+func newLinkRefuseCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "refuse ID... --reason REASON", Short: "Refuse an acquirer's request, as the hub",
+		Long:    `Nothing is listed. The acquirer reads the reason in its inbox, and can answer yes again.`,
+		Example: "  risknet --profile hub.yaml link refuse 8be2506c91f7 --reason evidence_missing"}
+	reason := cmd.Flags().String("reason", "", "other_merchant, evidence_missing or not_your_merchant (required)")
+	_ = cmd.MarkFlagRequired("reason")
+	return newLinkDecision(cmd, func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+		return c.RefuseLink(ctx, id, *reason)
+	})
+}

@@ -1,0 +1,94 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
+)
+
+// linkNode has the methods for merchants that have moved to another acquirer. It is no part of [Node], so that
+// implementations of Node from earlier releases stay valid.
+type linkNode interface {
+	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
+	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
+	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
+	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.Asked, *client.CreditCodes, error)
+	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.Named, error)
+}
+
+var _ linkNode = (*client.Client)(nil)
+
+// linkChoices returns the buttons of an inbox entry that decide about a link.
+func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
+	yes, no := option{"yes", l.either("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.either("No, it does not", "否，不属于该案件")}
+	switch state := link.GetState(); {
+	case link.GetInstitution() != "" && state == "yes":
+		choices = []option{{"enter", l.either("Enter the link", "登记关联")}}
+		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
+			choices = append(choices, option{reason, l.either("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})
+		}
+	case link.GetInstitution() != "":
+	case state == "asked":
+		choices = []option{yes, no}
+	case state == "yes":
+		choices = []option{{"no", l.either("Take the answer back", "撤回答复")}}
+	case state == "no" || state == "refused":
+		choices = []option{yes}
+	}
+	return choices
+}
+
+// decideLink handles a button of [locale.linkChoices].
+func (c *Console) decideLink(v *visit) error {
+	node, hasLinks := c.node.(linkNode)
+	if !hasLinks {
+		return errNoPage
+	}
+	err := v.ParseForm()
+	if err != nil {
+		return errForm
+	}
+	switch id, choice := v.PathValue("id"), v.PostForm.Get("choice"); choice {
+	case "yes", "no":
+		_, err = node.AnswerLink(v.Context(), id, choice)
+	case "enter":
+		_, err = node.EnterLink(v.Context(), id)
+	default:
+		_, err = node.RefuseLink(v.Context(), id, choice)
+	}
+	if err != nil {
+		return c.showInboxError(v, httpStatus(err), err)
+	}
+	return v.redirect(pageURL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
+}
+
+// watchCreditCodes gives the node the credit codes in a form of watched merchants, and shows the inbox. The form's
+// merchants have been read before, so their unreadable lines are ignored here.
+func (c *Console) watchCreditCodes(v *visit, page *inboxView) error {
+	node, hasLinks := c.node.(linkNode)
+	if !hasLinks {
+		return c.showInbox(v, http.StatusOK, page)
+	}
+	var err error
+	list := &client.CreditCodes{}
+	if v.PostForm.Get("none") == "" {
+		var rows *client.RowReader
+		rows, err = client.SubjectRows(strings.NewReader(v.PostForm.Get("values")), risk.KindMerchant, client.RowOptions{Format: client.FormatValues, Guess: true})
+		if err == nil {
+			_, list, err = node.ReadWatched(v.Context(), risk.KindMerchant, rows, false, func(int, error) {})
+		}
+	}
+	if err == nil {
+		_, _, err = node.WatchCreditCodes(v.Context(), list)
+	}
+	if page.Fault = v.explainError(err); err == nil && list.Unread > 0 {
+		page.Done += " " + v.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unread)
+	}
+	return c.showInbox(v, http.StatusOK, page)
+}
