@@ -222,3 +222,17 @@ func TestLinkWeighsAsOneReport(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkAndItsReporterShareOneDelay(t *testing.T) {
+	first := &Standing{Listing: Listing{ID: ListingID{Leaf: 1}, Reporter: acquirer.id}}
+	link := &Standing{Listing: Listing{ID: ListingID{Leaf: 2}, Reporter: hub.id, DelayFrom: foundingTime}, Source: first}
+	again := &Standing{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
+	for range 2 {
+		for _, s := range []*Standing{link, again} {
+			if end := DelayEnd(&s.Listing, []*Standing{link, again}, foundingTime+day); end != foundingTime+FirstDelayMillis {
+				t.Errorf("listing %s delays for %d hours", s.Listing.ID, (end-foundingTime)/hour)
+			}
+		}
+		link.Listing.DelayFrom, again.Listing.DelayFrom = again.Listing.DelayFrom, link.Listing.DelayFrom
+	}
+}

@@ -44,8 +44,14 @@ func DelayEnd(l *Listing, others []*Standing, now int64) int64 {
 	if from == 0 || from > now {
 		return 0
 	}
+	report := l // a link is a report of its source's reporter
 	for _, s := range others {
-		if l.mayRepeat(&s.Listing) {
+		if s.Source != nil && s.Listing.ID == l.ID {
+			report = &s.Source.Listing
+		}
+	}
+	for _, s := range others {
+		if report.mayRepeat(&s.Report().Listing) {
 			from = earlierStart(from, s.Listing.DelayFrom)
 		}
 	}
