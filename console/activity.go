@@ -158,8 +158,8 @@ func daysBetween(from, to time.Time) int {
 
 // formatSums formats the total for each currency, largest first.
 func (l locale) formatSums(amounts map[string]int64) (texts []string) {
-	for _, currency := range slices.SortedFunc(maps.Keys(amounts), func(a, entry string) int {
-		return cmp.Or(cmp.Compare(amounts[entry], amounts[a]), strings.Compare(a, entry))
+	for _, currency := range slices.SortedFunc(maps.Keys(amounts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(amounts[b], amounts[a]), strings.Compare(a, b))
 	}) {
 		texts = append(texts, l.money(amounts[currency], currency))
 	}

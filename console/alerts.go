@@ -257,7 +257,7 @@ func (c *Console) recordResults(v *visit, group *alertGroup) (string, error) {
 			err = errors.New(r.Error)
 		}
 		if err == nil {
-			err = c.recordOutcomeOf(v.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
+			err = c.saveOutcome(v.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
 		}
 		if err != nil {
 			return "", fmt.Errorf("%s:\n%w", outcomes[i].TransactionId, err)

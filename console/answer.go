@@ -13,23 +13,24 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// answerView is the answer to a check as pages show it: the reasons, the result of each rule, and
-// the ways to appeal.
+// answerView is the answer to a payment check, prepared for display: the reasons, each rule's
+// result, and how to appeal.
 type answerView struct {
 	apiv1.Answer
 	Reasons []reasonView
 	Weights []weightView
 	Rules   []ruleView
 	Exits   []exitView
-	Device  bool   // the check named a device
-	AtPlace bool   // it named no device, but one payment at a terminal or in a store
-	Braked  string // names rules that ran as in the previous rule set; or empty
-	Money   string // says what to do with the payee's money; or empty
-	Warning string // the warning for the payer; or empty
+	Device  bool   // the check included a device id
+	AtPlace bool   // no device, but a single payment at a terminal or store
+	Braked  string // notice about rules that the node rolled back locally
+	Money   string // what to do with the payee's money, if anything
+	Warning string // the warning to show to the payer, if any
 }
 
-// CanRecordIdentityCheck reports whether the answer asks to identify the payer, and the result can
-// be recorded: for the payer's device, or for this one payment.
+// CanRecordIdentityCheck reports whether the page should offer to record that the payer was
+// identified. The advice must be step_up, and the record needs a device or a single on-site payment
+// to attach to.
 func (a *answerView) CanRecordIdentityCheck() bool {
 	return a.Advice == risk.StepUp.String() && (a.Device || a.AtPlace)
 }
@@ -37,10 +38,10 @@ func (a *answerView) CanRecordIdentityCheck() bool {
 type reasonView struct {
 	apiv1.AnswerReason
 	Name  string // id of the rule or listing
-	About string // name of the subject that the reason is about
+	About string // name of the subject concerned
 	Type  string // the risk code in words
 	Text  string
-	When  string // condition of the rule
+	When  string // the rule's condition
 }
 
 type weightView struct {
@@ -54,71 +55,71 @@ type ruleView struct {
 	Applied, Shadow               bool
 }
 
-// exitView has the instructions for an appeal against the listings. Listings with the same
+// exitView holds the instructions for appealing against listings. Listings with identical
 // instructions share one exitView.
 type exitView struct {
 	Listings []string
 	EN, ZH   apiv1.AnswerExit
 }
 
-// newAnswerView prepares an answer for a page. Subjects has the names of the checked subjects, in
-// the order of the check.
+// newAnswerView prepares an answer for display. subjects holds the names of the checked subjects,
+// in request order.
 func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subjects []string) *answerView {
-	a := &answerView{Answer: apiv1.AnswerOf(response)}
+	view := &answerView{Answer: apiv1.AnswerOf(response)}
 	subjectName := func(i int32) string {
 		if i < 0 || int(i) >= len(subjects) {
 			return ""
 		}
 		return subjects[i]
 	}
-	if len(a.BrakedRules) > 0 {
-		a.Braked = v.format(explain.BrakedRules(a.BrakedRules))
+	if len(view.BrakedRules) > 0 {
+		view.Braked = v.format(explain.BrakedRules(view.BrakedRules))
 	}
-	if a.Warning = v.either(a.PayerWarning, a.PayerWarningZH); a.Settlement != "" {
-		a.Money = v.settlementText(response)
+	if view.Warning = v.either(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
+		view.Money = v.settlementText(response)
 	}
-	set := c.rulesOf(v, a.RulesVersion)
-	for _, r := range a.Answer.Reasons {
+	set := c.cachedRuleSet(v, view.RulesVersion)
+	for _, r := range view.Answer.Reasons {
 		reason := reasonView{AnswerReason: r, Name: cmp.Or(r.Rule, r.Listing), Type: v.riskType(r.Code), Text: v.either(r.Text, r.TextZH)}
-		if r.Listing != "" && containsChinese(r.Text) { // the note is in Chinese, and TextZH is only a general text
+		if r.Listing != "" && containsChinese(r.Text) { // prefer a Chinese note to the generic TextZH
 			reason.Text = r.Text
 		}
 		if r.Subject != nil {
 			reason.About = subjectName(*r.Subject)
 		}
-		// A braked rule still runs as in the previous set, so the condition in this set would be
-		// wrong.
-		if rule := set[r.Rule]; rule != nil && !slices.Contains(a.BrakedRules, r.Rule) {
+		// A braked rule ran with its definition from the previous set, so this set's condition
+		// would mislead.
+		if rule := set[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
 			reason.When = rule.When
 		}
-		a.Reasons = append(a.Reasons, reason)
-		a.addExit(&r)
+		view.Reasons = append(view.Reasons, reason)
+		view.addExit(&r)
 	}
-	for _, w := range a.Answer.Weights {
-		a.Weights = append(a.Weights, weightView{w, subjectName(w.Subject)})
+	for _, w := range view.Answer.Weights {
+		view.Weights = append(view.Weights, weightView{w, subjectName(w.Subject)})
 	}
-	for _, t := range a.Trace {
-		rule := ruleView{ID: t.Rule, Applied: t.Value, Error: t.Error, Shadow: slices.Contains(a.Shadow, t.Rule)}
+	for _, t := range view.Trace {
+		rule := ruleView{ID: t.Rule, Applied: t.Value, Error: t.Error, Shadow: slices.Contains(view.Shadow, t.Rule)}
 		if definition := set[t.Rule]; definition != nil {
 			rule.Text, rule.When, rule.Advice = v.either(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
 		}
-		a.Rules = append(a.Rules, rule)
+		view.Rules = append(view.Rules, rule)
 	}
-	slices.SortStableFunc(a.Rules, func(a, b ruleView) int { return rank(b) - rank(a) })
-	return a
+	slices.SortStableFunc(view.Rules, func(a, b ruleView) int { return ruleRank(b) - ruleRank(a) })
+	return view
 }
 
-// settlementText returns a sentence about what an answer advises to do with the payee's money.
+// settlementText describes the answer's advice on settling with the payee.
 func (l locale) settlementText(response *apiv1.CheckResponse) string {
 	until := ""
-	if response.SettlementUntilMs != 0 { // with the whole date, because the answer may be old
+	if response.SettlementUntilMs != 0 { // with the full date, because the answer may be old
 		until = time.UnixMilli(response.SettlementUntilMs).Format("2006-01-02 15:04 -07:00")
 	}
 	return l.format(explain.Say("Settlement: %[1]s.", "资金结算：%[1]s。", explain.Settlement(response.Settlement, until)))
 }
 
-// rank returns 2 for a rule that failed, 1 for a rule that applied, and 0 for all other rules.
-func rank(r ruleView) int {
+// ruleRank orders rules for display: failed rules first, then matching rules, then the rest.
+func ruleRank(r ruleView) int {
 	switch {
 	case r.Error != "":
 		return 2
@@ -140,14 +141,14 @@ func (a *answerView) addExit(r *apiv1.AnswerReason) {
 	a.Exits[index].Listings = append(a.Exits[index].Listings, r.Listing)
 }
 
-// ruleSet has the rules of one version of the rule set, by their ids.
+// ruleSet holds the rules of one published version, by id.
 type ruleSet map[string]*rules.Rule
 
-// rulesOf returns the rules of a published set, or nil if they cannot be read. An answer is useful
-// without them.
-func (c *Console) rulesOf(v *visit, version uint32) ruleSet {
-	if known, ok := c.ruleSets.Load(version); ok {
-		return known.(ruleSet)
+// cachedRuleSet returns a published rule set, or nil if it cannot be read. The answer is then shown
+// without rule details.
+func (c *Console) cachedRuleSet(v *visit, version uint32) ruleSet {
+	if cached, ok := c.ruleSets.Load(version); ok {
+		return cached.(ruleSet)
 	}
 	source, err := c.node.RuleSource(v.Context(), version)
 	if err != nil {
@@ -165,7 +166,7 @@ func (c *Console) rulesOf(v *visit, version uint32) ruleSet {
 	return set
 }
 
-// riskType returns the name of a risk code. It is empty if the code has none.
+// riskType returns the name of a risk code, or "" if it has none.
 func (l locale) riskType(code uint32) string {
 	name, ok := risk.RiskTypeOf(uint16(min(code, math.MaxUint16)))
 	if !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// askForm is the form of a check as a person has filled it in.
+// askForm holds the values of the form for checking a payment.
 type askForm struct {
 	Subjects   []subjectRow
 	Payment    []field
@@ -20,7 +20,7 @@ type askForm struct {
 
 type subjectRow struct{ Role, Kind, Value string }
 
-// fieldName returns the field of a check that the row fills, such as payee.account.
+// fieldName returns the name of the request field for the row, such as "payee.account".
 func (s *subjectRow) fieldName() string {
 	if s.Role == "" {
 		return s.Kind
@@ -28,24 +28,24 @@ func (s *subjectRow) fieldName() string {
 	return s.Role + "." + s.Kind
 }
 
-// field is an input of a form. If it has Words, it is a list from which a person chooses one word
-// or none.
+// field is a form input. If Words is set, it is a drop-down list of protocol terms with an empty
+// default.
 type field struct {
 	Name, Label, Value, Example string
-	Type                        string // of the HTML input; empty for text
+	Type                        string // HTML input type; empty means text
 	Words                       []string
-	Options                     []option // a list like Words, but without an empty choice
+	Options                     []option // like Words, but with labels and no empty default
 	Institutions                []institutionChoice
-	isAboutPerson               bool // the risk types of persons come first
+	isAboutPerson               bool // list the risk types for individuals first
 }
 
-// option is a choice with its text.
+// option is an entry in a drop-down list.
 type option struct{ Value, Text string }
 
 var phases = []string{"pre", "in", "post"}
 
-// paymentForm returns the inputs that describe the payment, with their names in `risknet check`.
-// The amount is in units of the currency, such as 12.50, not in minor units.
+// paymentForm returns the inputs that describe a payment, named as in `risknet check`. The amount
+// is in major units, such as 12.50.
 func paymentForm() []field {
 	return []field{
 		{Name: "amount_decimal", Label: "Amount", Example: "12.50"},
@@ -62,10 +62,10 @@ func paymentForm() []field {
 	}
 }
 
-// extraRows is the number of rows for identifiers that a person can add to the form at once.
+// extraRows is how many identifier rows the "more" button adds.
 const extraRows = 3
 
-func emptyForm() *askForm {
+func newAskForm() *askForm {
 	f := &askForm{Payment: paymentForm()}
 	for _, role := range []string{"payee", "payer", ""} {
 		f.Subjects = append(f.Subjects, subjectRow{Role: role, Kind: risk.KindAccount.String()})
@@ -73,7 +73,7 @@ func emptyForm() *askForm {
 	return f
 }
 
-func readForm(values url.Values) *askForm {
+func parseAskForm(values url.Values) *askForm {
 	f := &askForm{Payment: paymentForm(), NoSubjects: values.Get("no_subjects") != ""}
 	valueAt := func(name string, i int) string {
 		if list := values[name]; i < len(list) {
@@ -90,7 +90,7 @@ func readForm(values url.Values) *askForm {
 	return f
 }
 
-// parseQuestion reads the form as `risknet check` reads its flags.
+// parseQuestion converts the form into a check request, as `risknet check` does with its flags.
 func (f *askForm) parseQuestion() (*client.Question, error) {
 	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}
@@ -114,12 +114,12 @@ func (f *askForm) parseQuestion() (*client.Question, error) {
 	return question, question.Valid()
 }
 
-// filledRows returns the rows in which a person has entered an identifier.
+// filledRows returns the rows that contain an identifier.
 func (f *askForm) filledRows() []subjectRow {
 	return slices.DeleteFunc(slices.Clone(f.Subjects), func(s subjectRow) bool { return s.Value == "" })
 }
 
-// subjectChoice has the roles and kinds that a person can choose for an identifier.
+// subjectChoice lists the selectable roles and kinds of an identifier.
 type subjectChoice struct{ Roles, Kinds []string }
 
 var identifierChoices = func() subjectChoice {
@@ -135,33 +135,33 @@ type subjectView struct {
 	Choice  subjectChoice
 }
 
-// askView is the page with the form, and the result of the last check above it.
+// askView is the check form, with the result of the last check above it.
 type askView struct {
 	Form     *askForm
 	Subjects []subjectView
 	Fault    *errorView
 	Answer   *answerView
-	Number   string // number under which the console remembers the check
+	Number   string // the check's number in Console.checks
 }
 
-func (v *visit) showForm(status int, form *askForm, sharedAddress string, answer *answerView, err error) error {
+func (v *visit) showAskForm(status int, form *askForm, sharedURL string, answer *answerView, err error) error {
 	page := askView{Form: form, Number: v.PathValue("number"), Fault: v.explainError(err), Answer: answer}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, subjectView{s, identifierChoices})
 	}
-	return v.show(status, "ask.html", "Ask about a payment", sharedAddress, page)
+	return v.show(status, "ask.html", "Ask about a payment", sharedURL, page)
 }
 
 func (c *Console) askPage(v *visit) error {
-	return v.showForm(http.StatusOK, emptyForm(), "ask", nil, nil)
+	return v.showAskForm(http.StatusOK, newAskForm(), "ask", nil, nil)
 }
 
-// checkPayment checks the payment, and leads the browser to the page with the answer.
+// checkPayment runs the check and redirects to the answer's page.
 func (c *Console) checkPayment(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	check := &recentCheck{form: readForm(v.PostForm)}
+	check := &recentCheck{form: parseAskForm(v.PostForm)}
 	if v.PostForm.Has("more") {
 		for range min(extraRows, risk.MaxSubjects-len(check.form.Subjects)) {
 			check.form.Subjects = append(check.form.Subjects, subjectRow{Kind: risk.KindAccount.String()})
@@ -187,21 +187,21 @@ func (c *Console) answerPage(v *visit) error {
 	case check == nil:
 		return errCheckExpired
 	case check.err != nil:
-		return v.showForm(httpStatus(check.err), check.form, "", nil, check.err)
+		return v.showAskForm(httpStatus(check.err), check.form, "", nil, check.err)
 	case check.answer == nil:
-		return v.showForm(http.StatusOK, check.form, "", nil, nil)
+		return v.showAskForm(http.StatusOK, check.form, "", nil, nil)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
 		subjects = append(subjects, v.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
-	sharedAddress := ""
+	sharedURL := ""
 	if check.answer.DecisionId != "" {
-		sharedAddress = "decisions/" + check.answer.DecisionId
+		sharedURL = "decisions/" + check.answer.DecisionId
 	}
 	answer := c.newAnswerView(v, check.answer, subjects)
 	answer.Device = slices.ContainsFunc(check.form.filledRows(), func(s subjectRow) bool { return s.Kind == risk.KindDevice.String() })
-	return v.showForm(http.StatusOK, check.form, sharedAddress, answer, nil)
+	return v.showAskForm(http.StatusOK, check.form, sharedURL, answer, nil)
 }
 
 var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")

@@ -15,12 +15,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// factsView has the facts that rules have read about some subjects, with their names in rules.
+// factsView lists the facts that the rules saw about a subject.
 type factsView struct{ About, Facts string }
 
 func (c *Console) decisionPage(v *visit) error { return c.showDecision(v, "", nil) }
 
-// decisionFromURL reads the decision (the record of an answer) that the address names.
+// decisionFromURL fetches the decision whose id is in the request path. A decision is the stored
+// record of a check's answer.
 func (c *Console) decisionFromURL(v *visit) (*apiv1.Decision, error) {
 	id := v.PathValue("id")
 	if _, err := hex.DecodeString(id); err != nil {
@@ -29,23 +30,23 @@ func (c *Console) decisionFromURL(v *visit) (*apiv1.Decision, error) {
 	return c.node.Decision(v.Context(), id)
 }
 
-// factsText lists facts with their names in rules. It leaves out facts that are zero or false,
-// because rules see these values also if nothing is known.
-func factsText(f *apiv1.Facts) string {
+// factsText lists facts under the names used in rules. It omits zero and false values, which are
+// also the defaults for unknown facts.
+func factsText(facts *apiv1.Facts) string {
 	var parts []string
-	f.ProtoReflect().Range(func(d protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		name := string(d.Name())
+	facts.ProtoReflect().Range(func(descriptor protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		name := string(descriptor.Name())
 		switch {
 		case name == "about":
 		case name == "codes":
-			parts = append(parts, fmt.Sprint("codes ", f.Codes))
-		case d.IsList(): // one value for each time window
+			parts = append(parts, fmt.Sprint("codes ", facts.Codes))
+		case descriptor.IsList(): // one value per time window
 			for i := range min(value.List().Len(), rules.Windows) {
 				if n := value.List().Get(i).Int(); n != 0 {
 					parts = append(parts, fmt.Sprintf("%s_%s %d", name, rules.WindowNames[i], n))
 				}
 			}
-		case d.Kind() == protoreflect.BoolKind:
+		case descriptor.Kind() == protoreflect.BoolKind:
 			parts = append(parts, name)
 		default:
 			parts = append(parts, name+" "+value.String())
@@ -56,8 +57,8 @@ func factsText(f *apiv1.Facts) string {
 	return strings.Join(parts, ", ")
 }
 
-// recordOutcome records how a payment ended. If the payment has a transaction id, the outcome
-// counts for all answers about the payment.
+// recordOutcome handles the form that records how a payment ended. If the payment has a transaction
+// id, the outcome applies to all of its decisions.
 func (c *Console) recordOutcome(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -73,7 +74,7 @@ func (c *Console) recordOutcome(v *visit) error {
 		err = newPageError("请选择交易结果", "result: is missing; choose how the payment ended")
 	}
 	if err == nil {
-		err = c.recordOutcomeOf(v.Context(), decision, outcome)
+		err = c.saveOutcome(v.Context(), decision, outcome)
 	}
 	if err != nil {
 		return c.showDecision(v, note, err)
@@ -81,14 +82,14 @@ func (c *Console) recordOutcome(v *visit) error {
 	return v.redirect("decisions/" + decision.Id)
 }
 
-// recordOutcomeOf records an outcome for the payment of a decision, and not for other payments with
-// the same transaction id.
-func (c *Console) recordOutcomeOf(ctx context.Context, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
-	answers, err := c.decisionsWithTransactionID(ctx, decision.Payment.GetTransactionId())
+// saveOutcome records an outcome for the decision's payment only, even if other payments share
+// its transaction id.
+func (c *Console) saveOutcome(ctx context.Context, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
+	decisions, err := c.decisionsWithTransactionID(ctx, decision.Payment.GetTransactionId())
 	if err != nil {
 		return err
 	}
-	results, err := c.node.ReportOutcomes(ctx, client.OutcomesForPayment(decision, answers, outcome))
+	results, err := c.node.ReportOutcomes(ctx, client.OutcomesForPayment(decision, decisions, outcome))
 	for _, r := range results {
 		if err == nil && r.Error != "" {
 			err = errors.New(r.Error)
@@ -97,26 +98,27 @@ func (c *Console) recordOutcomeOf(ctx context.Context, decision *apiv1.Decision,
 	return err
 }
 
-// decisionsWithTransactionID finds all answers about payments with this transaction id.
-func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID string) (answers []*apiv1.Decision, err error) {
+// decisionsWithTransactionID returns all decisions with the given transaction id.
+func (c *Console) decisionsWithTransactionID(ctx context.Context, transactionID string) (decisions []*apiv1.Decision, err error) {
 	if transactionID == "" {
 		return nil, nil
 	}
 	_, err = c.node.Decisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: maxCSVRows}, func(page *apiv1.ListDecisionsResponse) error {
-		answers = append(answers, page.GetDecisions()...)
+		decisions = append(decisions, page.GetDecisions()...)
 		return nil
 	})
-	return answers, err
+	return decisions, err
 }
 
-// recordIdentityCheck records that the payer was identified, as the advice step_up asks.
+// recordIdentityCheck records that the payer passed the identity check requested by a step_up
+// advice.
 func (c *Console) recordIdentityCheck(v *visit) error {
-	d, err := c.decisionFromURL(v)
+	decision, err := c.decisionFromURL(v)
 	if err != nil {
 		return err
 	}
-	if _, err := c.node.AddIdentityCheckOf(v.Context(), d, client.IdentityCheck{Passed: true}); err != nil {
+	if _, err := c.node.AddIdentityCheckOf(v.Context(), decision, client.IdentityCheck{Passed: true}); err != nil {
 		return c.showDecision(v, "", err)
 	}
-	return v.redirect("decisions/" + d.Id + "?identified=yes")
+	return v.redirect("decisions/" + decision.Id + "?identified=yes")
 }

@@ -14,28 +14,26 @@ import (
 )
 
 const (
-	// rowsPerPage is the number of decisions on a page. maxCSVRows is the largest number of
-	// decisions in a CSV file.
+	// Row limits for one page and for one CSV export.
 	rowsPerPage, maxCSVRows = 50, 10_000
 )
 
-// decisionsView is the page on which a person searches for decisions (records of answers).
+// decisionsView is the search page for decisions, the stored records of past checks.
 type decisionsView struct {
 	Form    []field
-	Subject subjectRow // to search for
-	About   string     // the searched subject as it is in the address; see encodeSubject
-	Named   string     // role and kind of the searched subject in words
+	Subject subjectRow // the subject entered in the form
+	About   string     // the subject filter, as returned by encodeSubject
+	Named   string     // label for that subject's role and kind
 	Choice  subjectChoice
 	Fault   *errorView
 	Rows    []decisionRow
-	Next    string   // address of the next page
-	Sheet   string   // address of the same list as a CSV file
-	Gaps    []string // reasons why decisions can be missing
-	Totals  []stat   // of all payments; none if the list is filtered
+	Next    string   // URL of the next page
+	Sheet   string   // URL of the CSV export
+	Gaps    []string // reasons why the list may be incomplete
+	Totals  []stat   // overall totals; empty if the list is filtered
 }
 
-// FilledFields returns the number of fields that are filled in. The page folds the form away, and
-// shows this number on it.
+// FilledFields returns the number of active filters, which is shown on the collapsed form.
 func (p *decisionsView) FilledFields() (n int) {
 	for _, f := range p.Form {
 		if f.Value != "" {
@@ -50,16 +48,16 @@ func (p *decisionsView) FilledFields() (n int) {
 
 type decisionRow struct {
 	ID, Advice, Transaction, Amount, Currency, Phase, Why string
-	Authorized, Found                                     string // results of the authorization and the last finding
+	Authorized, Found                                     string // authorization result; latest later outcome
 	AtMS                                                  int64
 }
 
 func newDecisionRow(d *apiv1.Decision) decisionRow {
-	var why []string
+	var reasons []string
 	for _, r := range d.Answer.GetReasons() {
-		why = append(why, cmp.Or(r.Rule, r.Listing))
+		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 	}
-	row := decisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Why: strings.Join(why, " "),
+	row := decisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Why: strings.Join(reasons, " "),
 		Authorized: d.Authorized().GetResult(), Found: d.Found().GetResult()}
 	if d.Payment.GetAmount() != 0 {
 		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
@@ -67,23 +65,24 @@ func newDecisionRow(d *apiv1.Decision) decisionRow {
 	return row
 }
 
-// foundDecisions is a page of decisions. After an error, it has the decisions that came before it.
-type foundDecisions struct {
+// decisionResults is one page of search results. After an error, it holds the decisions received so
+// far.
+type decisionResults struct {
 	rows         []decisionRow
 	next         string // cursor
 	lastResponse *apiv1.ListDecisionsResponse
 }
 
-func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (found foundDecisions, err error) {
-	found.lastResponse = &apiv1.ListDecisionsResponse{}
-	found.next, err = c.node.Decisions(v.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
+func (c *Console) findDecisions(v *visit, request *apiv1.ListDecisionsRequest) (results decisionResults, err error) {
+	results.lastResponse = &apiv1.ListDecisionsResponse{}
+	results.next, err = c.node.Decisions(v.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			found.rows = append(found.rows, newDecisionRow(d))
+			results.rows = append(results.rows, newDecisionRow(d))
 		}
-		found.lastResponse = page
+		results.lastResponse = page
 		return nil
 	})
-	return found, err
+	return results, err
 }
 
 func (c *Console) decisionsPage(v *visit) error {
@@ -99,11 +98,11 @@ func (c *Console) decisionsPage(v *visit) error {
 			page.Subject = subjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		request.Limit = rowsPerPage
-		var found foundDecisions
-		found, err = c.findDecisions(v, request)
-		page.Rows, page.Gaps = found.rows, v.explainMissingDecisions(request, &found)
-		if found.next != "" {
-			query.Set("after", found.next)
+		var results decisionResults
+		results, err = c.findDecisions(v, request)
+		page.Rows, page.Gaps = results.rows, v.explainMissingDecisions(request, &results)
+		if results.next != "" {
+			query.Set("after", results.next)
 			page.Next = pageURL("decisions", query)
 		}
 	}
@@ -121,29 +120,28 @@ func (v *visit) showDecisions(page *decisionsView, err error) error {
 	return v.show(status, "decisions.html", "Decisions", pageURL("decisions", v.URL.Query()), page)
 }
 
-// explainMissingDecisions explains which decisions can be missing from a list, and why.
-func (v *visit) explainMissingDecisions(request *apiv1.ListDecisionsRequest, f *foundDecisions) (gaps []string) {
-	if names := f.lastResponse.Unreachable; len(names) > 0 {
+// explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
+func (v *visit) explainMissingDecisions(request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
+	if names := results.lastResponse.Unreachable; len(names) > 0 {
 		gaps = append(gaps, v.translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
 	}
-	if f.lastResponse.LeftOut > 0 {
-		gaps = append(gaps, v.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", f.lastResponse.LeftOut))
+	if results.lastResponse.LeftOut > 0 {
+		gaps = append(gaps, v.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", results.lastResponse.LeftOut))
 	}
-	switch allowedFrom, advisedFrom := f.lastResponse.AllowedFromMs, f.lastResponse.AdvisedFromMs; {
-	case f.lastResponse.KeptFromMs <= request.FromMs:
+	switch allowedFrom, advisedFrom := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
+	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowedFrom > 0 && advisedFrom > 0:
 		gaps = append(gaps, v.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowedFrom), formatTime(advisedFrom)))
 	case allowedFrom > 0:
 		gaps = append(gaps, v.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowedFrom)))
 	default:
-		gaps = append(gaps, v.translate("Answers are kept since %s.", formatTime(f.lastResponse.KeptFromMs)))
+		gaps = append(gaps, v.translate("Answers are kept since %s.", formatTime(results.lastResponse.KeptFromMs)))
 	}
 	return gaps
 }
 
-// searchDecisions turns the form into an address that a person can load again or send to a
-// colleague. The address has tokens (keyed hashes) in place of the identifier, so no browser
-// remembers the identifier.
+// searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The URL
+// contains only keyed hashes of the identifier, which keeps the identifier out of browser history.
 func (c *Console) searchDecisions(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -152,7 +150,7 @@ func (c *Console) searchDecisions(v *visit) error {
 	for _, f := range filterForm() {
 		value := strings.TrimSpace(v.PostForm.Get(f.Name))
 		if millis, day, err := client.ParseLocalTime(value); f.Type != "" && err == nil && day == "" && value != "" {
-			value = time.UnixMilli(millis).Format(time.RFC3339) // means the same in another time zone
+			value = time.UnixMilli(millis).Format(time.RFC3339) // adds the time zone, for sharing
 		}
 		if value != "" {
 			query.Set(f.Name, value)
@@ -179,19 +177,19 @@ func (c *Console) decisionsCSV(v *visit) error {
 		return err
 	}
 	request.Limit = maxCSVRows
-	found, err := c.findDecisions(v, request)
+	results, err := c.findDecisions(v, request)
 	if err != nil {
-		return err // an incomplete list would look complete
+		return err // a partial file would look complete
 	}
-	if len(found.lastResponse.Unreachable) > 0 {
-		return errors.New(v.explainMissingDecisions(request, &found)[0])
+	if len(results.lastResponse.Unreachable) > 0 {
+		return errors.New(v.explainMissingDecisions(request, &results)[0])
 	}
 	table := [][]string{{v.translate("Time"), v.translate("Advice"), v.translate("Transaction id"), v.translate("Amount"), v.translate("Currency"), v.translate("Phase"), v.translate("Reasons"), v.translate("Outcome"), v.translate("Decision"), v.translate("Authorization")}}
-	for _, r := range found.rows {
+	for _, r := range results.rows {
 		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Why, cmp.Or(r.Found, r.Authorized), r.ID, r.Authorized})
 	}
 	name := "decisions"
-	if found.next != "" {
+	if results.next != "" {
 		name = "decisions-newest-10000"
 	}
 	return v.sendCSV(name, table)

@@ -17,18 +17,18 @@ func pastDecisions(transaction string) *apiv1.ListDecisionsResponse {
 		Facts: []*apiv1.Facts{{About: "payee", Black: true, Level: 1, Codes: []uint32{12}, Count: []int64{0, 0, 3}}}}}}
 }
 
-func TestSearchKeepsIdentifierOutOfAddress(t *testing.T) {
+func TestDecisionSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	token := bytes.Repeat([]byte{0xab}, 16)
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1"), subject: &apiv1.Subject{Kind: "phone", Role: "payer", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: token}}}}}
 	web := openConsole(t, node, "")
 	response, err := web.client.PostForm(web.root+"decisions", map[string][]string{"role": {"payer"}, "kind": {"phone"}, "value": {"13800138000"}, "advice": {"limit"}})
 	page := web.readBody(200, response, err)
 	if address := response.Request.URL.String(); strings.Contains(address, "13800138000") || strings.Contains(page, "13800138000") {
-		t.Errorf("the address %s or its page has the identifier", address)
+		t.Errorf("URL %s or its page leaks the identifier", address)
 	}
 	wantTexts(t, page, "Filter (2)", "T-1", "99.50 CNY", "payer phone", `risknet console "decisions?advice=limit&amp;subject=payer.phone~3.abab`)
 	if s := node.decisionFilter.Subject; s.GetRole() != "payer" || s.GetKind() != "phone" || len(s.Tokens) != 1 || s.Tokens[0].Epoch != 3 || !bytes.Equal(s.Tokens[0].Token, token) || node.decisionFilter.Advice != "limit" {
-		t.Errorf("the node was asked for %v", node.decisionFilter)
+		t.Errorf("unexpected decision filter %v", node.decisionFilter)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestDecisionListNamesMissingDecisions(t *testing.T) {
 	wantTexts(t, web.get(400, "decisions.csv"), "n3 cannot be reached")
 }
 
-func TestDecisionShowsDataOfItsRules(t *testing.T) {
+func TestDecisionPageShowsFacts(t *testing.T) {
 	wantTexts(t, openConsole(t, &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}, "").get(200, "decisions/"+decisionID), "black, codes [12], count_1h 3, level 1", "T-1", "n2")
 }
 
@@ -64,7 +64,7 @@ func TestOutcomeIsRecordedForPayment(t *testing.T) {
 	node.pastDecisions = pastDecisions("")
 	web.post(200, "decisions/"+decisionID, "result", "approved")
 	if len(node.reportedOutcomes) != 2 || node.reportedOutcomes[0].TransactionId != "T-1" || node.reportedOutcomes[0].Result != "confirmed_fraud" || node.reportedOutcomes[0].Note != "called back" || node.reportedOutcomes[1].DecisionId != decisionID {
-		t.Errorf("the node was told %v", node.reportedOutcomes)
+		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestOutcomeIsRecordedOnlyForChosenPayment(t *testing.T) {
 	node.pastDecisions.Decisions = append(node.pastDecisions.Decisions, &apiv1.Decision{Id: "02", Payment: node.pastDecisions.Decisions[0].Payment, Subjects: payee(2)})
 	openConsole(t, node, "").post(200, "decisions/"+decisionID, "result", "confirmed_fraud")
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].TransactionId != "" || node.reportedOutcomes[0].DecisionId != decisionID {
-		t.Errorf("the node was told %v", node.reportedOutcomes)
+		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 	wantTexts(t, web.get(200, page), button, page+"/identified")
 	wantTexts(t, web.post(200, page+"/identified"), "ask about the payment again")
 	if len(node.identifiedDecisions) != 1 || node.identifiedDecisions[0] != decisionID {
-		t.Errorf("the node was told of %v", node.identifiedDecisions)
+		t.Errorf("got identity checks for %v, want 1 for the decision", node.identifiedDecisions)
 	}
 	if decision.Subjects = decision.Subjects[:1]; strings.Contains(web.get(200, page), button) {
 		t.Error("the page of a payment without a device has the button")

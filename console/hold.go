@@ -17,40 +17,42 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// amountCell writes an amount without commas, so that spreadsheets read it as a number.
+// amountCell formats an amount without thousands separators, so that spreadsheets read it as a
+// number.
 func amountCell(minor int64, currency string) string {
 	return strings.ReplaceAll(figures.Money(minor, currency), ",", "")
 }
 
-// holdView is one hold (a request to keep the money of an order back) with the answers and changes
-// that are possible now.
+// holdView is the page of one hold, with forms for the actions that are currently possible. A hold
+// is one institution's request that another withhold the money of an order. The institution at the
+// other end is called the partner.
 type holdView struct {
 	holdRow
 	Asked  string // the requested amount
-	Record string // how the partner's earlier requests ended
-	Waits  string // why the partner does not have the newest message yet
+	Record string // the partner's track record
+	Waits  string // why the latest message is still undelivered
 	Steps  []partnerStep
 	Forms  []holdForm
-	Notice bool   // there can be a notice for the merchant
-	Again  string // address of a form that repeats the request, or empty
+	Notice bool   // a notice for the merchant is available
+	Again  string // URL of a form that repeats the request, or empty
 	Fault  *errorView
 
-	Root     string // first part of every address; see [visit.link]
+	Root     string // secret prefix of all links
 	Sentence string // the request in one sentence
-	OpenForm string // name of the form that was sent, which stays open
-	Payment  string // page of the payment; empty if no node has it
-	Merchant string // page of its merchant
-	Number   string // identifier of the merchant, if the console remembers it
+	OpenForm string // the submitted form, which stays expanded
+	Payment  string // URL of the payment; empty if it was not found
+	Merchant string // URL of the merchant's page
+	Number   string // the merchant's raw identifier, if still in memory
 	Listed   bool   // the merchant was listed when the payment was checked
 
 	GroupPage string // page of its group; empty if it has none
 }
 
-// partnerStep is a message that one side has sent to the other about a hold or a warning.
+// partnerStep is one message exchanged about a hold or a warning.
 type partnerStep struct {
-	AtMS, TakenMS int64 // when it was written and received, in Unix ms
+	AtMS, TakenMS int64 // when it was sent and received, in Unix ms
 	Who, Text     string
-	Words         string // note of the person who wrote the message
+	Words         string // the sender's note
 }
 
 var messageTexts = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
@@ -58,25 +60,25 @@ var messageTexts = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Nam
 	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "looks at it"},
 	{Name: partner.Done, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
 
-// stepsAbout returns the messages of both sides about a hold or a warning, the oldest first. It
-// returns none to an operator, who is not allowed to read them.
-func (c *Console) stepsAbout(v *visit, id string) (steps []partnerStep, err error) {
+// partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
+// none for operators, who may not read them.
+func (c *Console) partnerSteps(v *visit, id string) (steps []partnerStep, err error) {
 	if !c.canWrite() {
 		return nil, nil
 	}
-	err = c.node.PartnerMessages(v.Context(), id, func(kept *apiv1.KeptMessage) error {
+	err = c.node.PartnerMessages(v.Context(), id, func(stored *apiv1.KeptMessage) error {
 		m := &apiv1.PartnerMessage{}
-		if err := proto.Unmarshal(kept.GetSigned().GetMessage(), m); err != nil {
+		if err := proto.Unmarshal(stored.GetSigned().GetMessage(), m); err != nil {
 			return err
 		}
-		who := m.From
+		sender := m.From
 		switch {
 		case m.What == partner.Allow && m.By == "acceptance":
-			who = v.translate("Automatic approval")
+			sender = v.translate("Automatic approval")
 		case m.What == partner.Allow:
-			who = m.By
+			sender = m.By
 		}
-		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: kept.GetReceipt().GetAtMs(), Who: who, Text: v.lookupLabel(messageTexts, m.What), Words: m.Words})
+		steps = append(steps, partnerStep{AtMS: m.AtMs, TakenMS: stored.GetReceipt().GetAtMs(), Who: sender, Text: v.lookupLabel(messageTexts, m.What), Words: m.Words})
 		return nil
 	})
 	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.AtMS, b.AtMS) })
@@ -85,26 +87,26 @@ func (c *Console) stepsAbout(v *visit, id string) (steps []partnerStep, err erro
 
 var errNoPartnerRecord = newPageError("未找到该记录；办结半年后记录即被删除", "id: there is no such record here; records are deleted half a year after their end")
 
-func (c *Console) holdByID(v *visit, id string) (found *apiv1.Hold, err error) {
+func (c *Console) holdByID(v *visit, id string) (hold *apiv1.Hold, err error) {
 	err = c.node.Holds(v.Context(), &apiv1.ListHoldsRequest{Id: id}, func(h *apiv1.Hold) error {
-		found = h
+		hold = h
 		return nil
 	})
-	if err == nil && found == nil {
+	if err == nil && hold == nil {
 		err = errNoPartnerRecord
 	}
-	return found, err
+	return hold, err
 }
 
 func (c *Console) holdPage(v *visit) error { return c.showHold(v, url.Values{}, nil) }
 
-// showHold shows the page of a hold. The forms still have the person's entries.
+// showHold renders a hold, with its forms prefilled from values.
 func (c *Console) showHold(v *visit, values url.Values, formErr error) error {
 	hold, err := c.holdByID(v, v.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	page, err := c.holdViewOf(v, hold, values)
+	page, err := c.newHoldView(v, hold, values)
 	if err != nil {
 		return err
 	}
@@ -115,17 +117,17 @@ func (c *Console) showHold(v *visit, values url.Values, formErr error) error {
 	return v.show(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
 
-func (c *Console) holdViewOf(v *visit, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
+func (c *Console) newHoldView(v *visit, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
 	page = &holdView{holdRow: v.holdRow(hold), Asked: v.money(hold.Amount, hold.Currency), Waits: v.undeliveredReason(hold), Notice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, OpenForm: values.Get("act")}
 	page.Sentence = fmt.Sprintf(v.either("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
 	if hold.Received {
 		page.Sentence = fmt.Sprintf(v.either("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
 	}
-	if page.Steps, err = c.stepsAbout(v, hold.Id); err != nil {
+	if page.Steps, err = c.partnerSteps(v, hold.Id); err != nil {
 		return nil, err
 	}
 	if fields.WaitsForPerson(hold) {
-		if page.Record, err = c.recordOf(v, hold.Partner); err != nil {
+		if page.Record, err = c.trackRecord(v, hold.Partner); err != nil {
 			return nil, err
 		}
 	}
@@ -146,8 +148,8 @@ func (c *Console) holdViewOf(v *visit, hold *apiv1.Hold, values url.Values) (pag
 	return page, nil
 }
 
-// addPayment adds the payment of the order, if this institution has checked it. It ignores errors,
-// because the page is useful without the payment.
+// addPayment links the order's payment, if this institution checked it. Errors are ignored, because
+// the page works without the link.
 func (c *Console) addPayment(v *visit, page *holdView) {
 	answers, err := c.decisionsWithTransactionID(v.Context(), page.Order)
 	if err != nil || len(answers) == 0 {
@@ -163,8 +165,8 @@ func (c *Console) addPayment(v *visit, page *holdView) {
 	}
 }
 
-// recordOf describes how the earlier requests of an institution ended.
-func (c *Console) recordOf(v *visit, institution string) (string, error) {
+// trackRecord summarizes how an institution's earlier requests turned out.
+func (c *Console) trackRecord(v *visit, institution string) (string, error) {
 	list, err := v.partners()
 	index := slices.IndexFunc(list, func(p *apiv1.Partner) bool { return p.Institution == institution })
 	if index < 0 {
@@ -176,12 +178,12 @@ func (c *Console) recordOf(v *visit, institution string) (string, error) {
 
 type holdNoticeView struct {
 	Language, Title, Text string
-	Other                 string // the same page in the other language
+	Other                 string // URL of this page in the other language
 	ID, Contact           string
 	Fault                 *errorView
 }
 
-// holdNotice shows a notice for the merchant, to print. The person can choose its language.
+// holdNotice shows a printable notice for the merchant, in the language that the user selects.
 func (c *Console) holdNotice(v *visit) error {
 	query := v.URL.Query()
 	noticeLocale := v.locale
@@ -195,11 +197,11 @@ func (c *Console) holdNotice(v *visit) error {
 	text, err := c.node.HoldNotice(v.Context(), request)
 	page := &holdNoticeView{Language: noticeLocale.languageTag(), ID: request.Id, Contact: request.Contact, Fault: v.explainError(err)}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
-	here := "holds/" + url.PathEscape(request.Id) + "/notice"
-	page.Other = pageURL(here, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
+	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
+	page.Other = pageURL(noticeURL, url.Values{"in": {noticeLocale.otherLanguage().languageTag()}, "contact": {request.Contact}})
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)
 	}
-	return v.show(status, "holdnotice.html", "Notice for the merchant", pageURL(here, query), page)
+	return v.show(status, "holdnotice.html", "Notice for the merchant", pageURL(noticeURL, query), page)
 }

@@ -14,18 +14,18 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdForm is a form with which a person answers a hold or changes it. A hold is a request to keep
-// the money of an order back. Act is the name of the answer or change. It is also the beginning of
-// the names of the fields, because one page has several of these forms.
+// holdForm is a form for answering or changing a hold, which is a request to withhold the money of
+// an order. Act names the action. It also prefixes the field names, because a page has several of
+// these forms.
 type holdForm struct {
 	Act, Title, Explanation, Button string
 	Fields                          []field
 }
 
-// holdForms returns a form for each answer and each change that package partner allows now.
+// holdForms returns a form for each action that package partner currently allows.
 func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms []holdForm) {
 	if !hold.Received {
-		return l.askerForms(hold, values)
+		return l.requesterForms(hold, values)
 	}
 	canCorrectRefusal := hold.State == partner.Refused && now < hold.AnswerByMs
 	isExtensionRequested := fields.WaitsForPerson(hold) && fields.IsHeld(hold)
@@ -43,22 +43,22 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 	switch {
 	case hold.State == partner.Asked, hold.State == partner.Refused && hold.ToDo == partner.ToHold:
 		forms = append(forms, holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Explanation: l.translate("Nothing is held, and the partner reads the reason."), Button: l.translate("Refuse"),
-			Fields: l.fieldsOf(partner.Refused, values, l.reasons(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})})
+			Fields: l.prefixFields(partner.Refused, values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})})
 	case isExtensionRequested || hold.ToDo == partner.ToExtend:
 		forms = append(forms, holdForm{Act: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
-			Fields: l.fieldsOf(partner.Refused, values, field{Name: "words", Label: "Words for the partner"})})
+			Fields: l.prefixFields(partner.Refused, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	if partner.WentToMerchant(hold) {
 		forms = append(forms, holdForm{Act: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
 			Explanation: l.translate("The hold has ended. Press this only if the whole amount has gone back to the payer since."),
-			Fields:      l.fieldsOf(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
+			Fields:      l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms,
 			holdForm{Act: partner.Released, Title: l.translate("Release the money"), Explanation: l.translate("Press this when the merchant can have the money."), Button: l.translate("It is released"),
-				Fields: l.fieldsOf(partner.Released, values, l.reasons(fields.ReleaseReasons), field{Name: "words", Label: "Words for the partner"})},
+				Fields: l.prefixFields(partner.Released, values, l.reasonField(fields.ReleaseReasons), field{Name: "words", Label: "Words for the partner"})},
 			holdForm{Act: partner.Returned, Title: l.translate("Return the money to the payer"), Explanation: l.translate("Press this when the money is on its way back. That ends the hold."), Button: l.translate("It is returned"),
-				Fields: l.fieldsOf(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
+				Fields: l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	return forms
 }
@@ -77,12 +77,12 @@ func (l locale) allowForm(hold *apiv1.Hold) holdForm {
 	return f
 }
 
-// heldForm returns the form to confirm that money is held. Acquirers need it if their settlement
-// system does not answer by itself.
+// heldForm returns the form for confirming that the money is held. Acquirers need it if their
+// settlement system does not confirm automatically.
 func (l locale) heldForm(h *apiv1.Hold, values url.Values) holdForm {
 	return holdForm{Act: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
 		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first, because only money that a customer of %s has paid may be held.", h.Partner),
-		Fields: l.fieldsOf(partner.Held, values,
+		Fields: l.prefixFields(partner.Held, values,
 			field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
 			field{Name: "whole", Label: "Whole amount of the order", Example: "500.00"},
 			field{Name: "payer", Label: "Whose customer paid the order?", Options: []option{{}, {"theirs", h.Partner}, {"another", l.translate("another institution's")}}},
@@ -90,27 +90,26 @@ func (l locale) heldForm(h *apiv1.Hold, values url.Values) holdForm {
 			field{Name: "words", Label: "Words for the partner"})}
 }
 
-func (l locale) askerForms(hold *apiv1.Hold, values url.Values) (forms []holdForm) {
+func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []holdForm) {
 	if hold.Withdrawn || hold.State != partner.Asked && !fields.IsHeld(hold) {
 		return nil
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms, holdForm{Act: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
 			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHours, hold.Partner),
-			Fields: l.fieldsOf(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
+			Fields: l.prefixFields(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
 				field{Name: "until", Label: "The last day that it names", Type: "date"})})
 	}
 	return append(forms, holdForm{Act: partner.Withdraw, Title: l.translate("Take the request back"), Button: l.translate("It is not needed any more"),
 		Explanation: l.translate("Do this as soon as the suspicion is gone. The money is then released.")})
 }
 
-func (l locale) reasons(words fields.Words) field {
-	return field{Name: "reason", Label: "The reason", Options: l.optionsOf(words, option{"", l.translate("Choose one")})}
+func (l locale) reasonField(words fields.Words) field {
+	return field{Name: "reason", Label: "The reason", Options: l.wordOptions(words, option{"", l.translate("Choose one")})}
 }
 
-// fieldsOf puts the name of the form before the names of its fields, and fills in the person's
-// entries.
-func (l locale) fieldsOf(act string, values url.Values, fields ...field) []field {
+// prefixFields prefixes the field names with act and fills in the submitted values.
+func (l locale) prefixFields(act string, values url.Values, fields ...field) []field {
 	for i := range fields {
 		f := &fields[i]
 		if f.Name = act + "-" + f.Name; values.Has(f.Name) {
@@ -120,7 +119,7 @@ func (l locale) fieldsOf(act string, values url.Values, fields ...field) []field
 	return fields
 }
 
-// actOnHold sends the answer or change that a person has entered in a form.
+// actOnHold handles a submitted holdForm.
 func (c *Console) actOnHold(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -130,11 +129,11 @@ func (c *Console) actOnHold(v *visit) error {
 		return err
 	}
 	act := v.PostForm.Get("act")
-	entry := func(name string) string { return strings.TrimSpace(v.PostForm.Get(act + "-" + name)) }
+	formValue := func(name string) string { return strings.TrimSpace(v.PostForm.Get(act + "-" + name)) }
 	if act == partner.Withdraw || act == partner.Extend {
-		err = c.changeHold(v, hold, act, entry)
+		err = c.changeHold(v, hold, act, formValue)
 	} else {
-		err = c.answerHold(v, hold, act, entry)
+		err = c.answerHold(v, hold, act, formValue)
 	}
 	if err != nil {
 		return c.showHold(v, v.PostForm, err)
@@ -142,25 +141,25 @@ func (c *Console) actOnHold(v *visit) error {
 	return v.redirect("holds/" + hold.Id)
 }
 
-func (c *Console) changeHold(v *visit, h *apiv1.Hold, act string, entry func(string) string) (err error) {
-	request := &apiv1.ChangeHoldRequest{Id: h.Id, Change: act, Reference: entry("reference")}
-	if request.UntilMs, err = client.ParseUntil(entry("until")); err != nil {
+func (c *Console) changeHold(v *visit, h *apiv1.Hold, act string, formValue func(string) string) (err error) {
+	request := &apiv1.ChangeHoldRequest{Id: h.Id, Change: act, Reference: formValue("reference")}
+	if request.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
 		return errNoDate
 	}
 	_, err = c.node.ChangeHold(v.Context(), request)
 	return err
 }
 
-func (c *Console) answerHold(v *visit, hold *apiv1.Hold, act string, entry func(string) string) (err error) {
-	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: entry("reason"), Words: entry("words")}
-	if readCount, err := strconv.ParseUint(v.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the person has read
+func (c *Console) answerHold(v *visit, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
+	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
+	if readCount, err := strconv.ParseUint(v.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
 		request.Said = uint32(readCount)
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
 		return errNoReason
 	}
 	if act == partner.Held {
-		if err := v.readHeld(request, hold, entry); err != nil {
+		if err := v.parseHeldForm(request, hold, formValue); err != nil {
 			return err
 		}
 	}
@@ -177,21 +176,21 @@ var (
 		"payer: the order was not paid by a customer of the institution that asks, so its money must not be held; release it, and refuse with that reason")
 )
 
-func (l locale) readHeld(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, entry func(string) string) (err error) {
-	if request.Amount, err = fields.Amount("amount", entry("amount"), hold.Currency); err != nil {
+func (l locale) parseHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
+	if request.Amount, err = fields.Amount("amount", formValue("amount"), hold.Currency); err != nil {
 		return err
 	}
-	if entry("whole") == "" {
+	if formValue("whole") == "" {
 		return errNoOrderAmount
 	}
-	if request.OrderAmount, err = fields.Amount("whole", entry("whole"), hold.Currency); err != nil {
+	if request.OrderAmount, err = fields.Amount("whole", formValue("whole"), hold.Currency); err != nil {
 		return err
 	}
 	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
 		return newPageError("止付金额须大于 0，且不超过 %s（请求金额与订单金额中的较小者）",
 			"amount: must be more than 0, and at most %s, the smaller one of the requested amount and the amount of the order", partner.Amount(maxAmount, hold.Currency))
 	}
-	switch entry("payer") {
+	switch formValue("payer") {
 	case "theirs":
 		request.PaidBy = hold.Partner
 	case "":
@@ -199,7 +198,7 @@ func (l locale) readHeld(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, ent
 	default:
 		return errForeignPayer
 	}
-	if text := entry("until"); text != "" {
+	if text := formValue("until"); text != "" {
 		if request.UntilMs, _, err = client.ParseLocalTime(text); err != nil {
 			return errNoDate
 		}
@@ -207,7 +206,7 @@ func (l locale) readHeld(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, ent
 	return nil
 }
 
-// repeatedRequest returns the entries of a form that repeats an earlier request.
+// repeatedRequest returns the form values for repeating an earlier request.
 func repeatedRequest(h *apiv1.Hold) url.Values {
 	return url.Values{"partner": {h.Partner}, "order": {h.Order}, "amount": {figures.Money(h.Amount, h.Currency)}, "currency": {h.Currency},
 		"code": {strconv.Itoa(int(h.Code))}, "note": {h.Words}}

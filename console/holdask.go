@@ -12,25 +12,25 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// askHoldView is the page to request a hold, so that an acquirer keeps the money of an order back.
-// It first shows the form, and then a summary that the person confirms.
+// askHoldView is the page for asking an acquirer to withhold the money of an order. It shows the
+// form first, then a summary to confirm.
 type askHoldView struct {
 	Fields  []field
-	Summary []string // empty while the person fills in the form
+	Summary []string // empty while the form is being edited
 	Fault   *errorView
-	// Departure warns that the chosen partner is suspended or has left. It is empty otherwise.
+	// Departure warns that the selected partner is suspended or has left the network.
 	Departure string
 }
 
 func (c *Console) askHoldPage(v *visit) error { return c.showAskHold(v, v.URL.Query(), nil, nil) }
 
-// showAskHold shows the form with the person's entries.
+// showAskHold renders the form, prefilled from values.
 func (c *Console) showAskHold(v *visit, values url.Values, summary []string, formErr error) error {
 	partners, err := v.partnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &askHoldView{Summary: summary, Fault: v.explainError(formErr), Fields: formOf(v.locale, fields.HoldRequestForm, values, partners)}
+	page := &askHoldView{Summary: summary, Fault: v.explainError(formErr), Fields: partnerFormFields(v.locale, fields.HoldRequestForm, values, partners)}
 	if page.Departure, err = v.departureText(values.Get("partner")); err != nil {
 		return err
 	}
@@ -41,8 +41,7 @@ func (c *Console) showAskHold(v *visit, values url.Values, summary []string, for
 	return v.show(status, "holdask.html", "Ask for a hold", "holds/ask", page)
 }
 
-// askHold first shows a summary of the request, and sends the request once the person has confirmed
-// it.
+// askHold shows a summary of the request, and sends the request once the user confirms.
 func (c *Console) askHold(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -68,7 +67,8 @@ func (c *Console) askHold(v *visit) error {
 	return v.redirect("holds/" + hold.Id)
 }
 
-// readHoldRequest reads the form. It ignores the hours if police or a court set the end.
+// readHoldRequest parses the form. The hours are ignored if a police or court order sets the end
+// date.
 func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	request := &apiv1.AskHoldRequest{}
 	if err := fields.HoldRequestForm.Read(request, form); err != nil {
@@ -77,24 +77,24 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if request.Hours = cmp.Or(request.Hours, partner.MaxHours); request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
-	request.Words, request.Reference = mask.Text(request.Words), mask.Whole(request.Reference) // the node masks them too, so the preview shows the sent text
+	request.Words, request.Reference = mask.Text(request.Words), mask.Whole(request.Reference) // as the node does, so that the preview is accurate
 	return request, fields.ValidHoldRequest(request)
 }
 
-// requestSummary describes the effects of a request before the person sends it.
-func (l locale) requestSummary(in *apiv1.AskHoldRequest) []string {
-	texts := []string{l.translate("%s is asked to hold %s of order %s.", in.Partner, partner.Amount(in.Amount, in.Currency), in.Order),
-		l.translate("Risk type: %s", cmp.Or(l.riskType(in.Code), strconv.Itoa(int(in.Code))))}
-	if in.Merchant != "" {
-		texts = append(texts, l.translate("Merchant: %s. The partner gets only its token.", in.Merchant))
+// requestSummary describes a request's effects, for confirmation.
+func (l locale) requestSummary(request *apiv1.AskHoldRequest) []string {
+	texts := []string{l.translate("%s is asked to hold %s of order %s.", request.Partner, partner.Amount(request.Amount, request.Currency), request.Order),
+		l.translate("Risk type: %s", cmp.Or(l.riskType(request.Code), strconv.Itoa(int(request.Code))))}
+	if request.Merchant != "" {
+		texts = append(texts, l.translate("Merchant: %s. The partner gets only its token.", request.Merchant))
 	}
-	if in.Words != "" {
-		texts = append(texts, l.translate("Words for the partner: %s", in.Words))
+	if request.Words != "" {
+		texts = append(texts, l.translate("Words for the partner: %s", request.Words))
 	}
-	if in.Reference != "" {
-		texts = append(texts, l.translate("It is held until %s, for police or a court: %s", formatTime(in.UntilMs), in.Reference))
+	if request.Reference != "" {
+		texts = append(texts, l.translate("It is held until %s, for police or a court: %s", formatTime(request.UntilMs), request.Reference))
 	} else {
-		texts = append(texts, l.translate("It is held for %d hours at most.", in.Hours))
+		texts = append(texts, l.translate("It is held for %d hours at most.", request.Hours))
 	}
 	return append(texts, l.translate("The request lapses if nobody answers within %d hours.", int(partner.AnswerWithin.Hours())),
 		l.translate("The merchant waits for the money as long as it is held. The partner sees how many of your requests have proved wrong."))

@@ -18,8 +18,8 @@ import (
 
 const hour = int64(time.Hour / time.Millisecond)
 
-// holdMessages completes the messages of a hold between a wallet and an acquirer. They are a second
-// apart.
+// holdMessages fills in the sender, recipient and time of the messages of a hold between a wallet
+// and an acquirer. The messages are one second apart.
 func holdMessages(steps ...*apiv1.PartnerMessage) (list []partner.Message) {
 	for i, m := range steps {
 		m.About, m.AtMs, m.From, m.To = strings.Repeat("a", 32), int64(1+i)*1000, "acquirer", "wallet"
@@ -78,9 +78,8 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 					}
 					allowed = append(allowed, message.What)
 				}
-				// The rules of package partner also allow to send the same message again, or to
-				// change the person who has allowed a hold. The page has no forms for that, because
-				// nobody needs them.
+				// Package partner also accepts a repeated message and a change of approver. The
+				// page deliberately has no forms for these.
 				isRepeated := func(what string) bool {
 					h := partner.HoldOf(tc.steps, now)
 					if what == partner.Held && h.Withdrawn || h.State == partner.Refused && h.SeenBy("acquirer").ToDo == "" && (what == partner.Refused || what == partner.Withdraw) {
@@ -92,7 +91,7 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 				slices.Sort(offered)
 				slices.Sort(allowed)
 				if !slices.Equal(offered, allowed) {
-					t.Errorf("the page offers %v, and the rules allow %v", offered, allowed)
+					t.Errorf("got forms %v, want %v", offered, allowed)
 				}
 			})
 		}
@@ -109,12 +108,13 @@ func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 		"a sentence of a newer node, which sends the Chinese one":            "",
 	} {
 		if got := translatePartnerFault(text); got != want {
-			t.Errorf("%q: %q, want %q", text, got, want)
+			t.Errorf("translatePartnerFault(%q) = %q, want %q", text, got, want)
 		}
 	}
 }
 
-// A newer node can send a sentence that the console does not know.
+// A newer node may send an error that the console cannot translate, together with its own
+// translation.
 func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 	nodeStatus, err := status.New(codes.FailedPrecondition, "id: new words").WithDetails(&errdetails.RetryInfo{}, &errdetails.LocalizedMessage{Locale: "zh-CN", Message: "新的说法"})
 	if err != nil {
@@ -122,13 +122,13 @@ func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 	}
 	refused := fmt.Errorf("order 7: %w", &client.CallError{Status: nodeStatus})
 	if got := (locale{chinese: true}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
-		t.Errorf("a Chinese page shows %q", got)
+		t.Errorf("Chinese page: got %q, want the node's Chinese text as the hint", got)
 	}
 	if got := (locale{}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
-		t.Errorf("an English page shows %q", got)
+		t.Errorf("English page: got %q, want no hint", got)
 	}
 	hold := &apiv1.Hold{Waits: "new words", WaitsInChinese: "新的说法"}
 	if got := (locale{chinese: true}).undeliveredReason(hold) + (locale{}).undeliveredReason(hold); got != "新的说法new words" {
-		t.Errorf("the reasons are %q", got)
+		t.Errorf("got reasons %q, want the Chinese and then the English text", got)
 	}
 }

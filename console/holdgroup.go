@@ -61,7 +61,7 @@ func (c *Console) holdGroupViewOf(v *visit, id string, values url.Values) (*hold
 	page.Forms = v.holdGroupForms(group, values)
 	var err error
 	if len(page.Forms) > 0 {
-		page.Record, err = c.recordOf(v, first.Partner)
+		page.Record, err = c.trackRecord(v, first.Partner)
 	}
 	return page, err
 }
@@ -77,7 +77,7 @@ func (l locale) holdGroupForms(group []*apiv1.Hold, values url.Values) (forms []
 		sum, _ := partner.Sum(waiting)
 		forms = append(forms, holdGroupForm{holdForm{Act: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(waiting)),
 			Explanation: l.translate("Nothing is held, and the partner reads the reason."),
-			Fields:      l.fieldsOf("all", values, l.reasons(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(waiting), sum})
+			Fields:      l.prefixFields("all", values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(waiting), sum})
 	}
 	return forms
 }

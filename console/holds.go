@@ -14,18 +14,19 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxReadHolds is the largest number of holds or warnings that a page reads. It reads the most
-// recently changed ones. A hold is a request to keep the money of an order back.
+// maxReadHolds limits how many holds or warnings a page reads. The most recently changed are read
+// first.
 const maxReadHolds = 5_000
 
-// holdRow is one hold in words.
+// holdRow is a hold with its display texts. A hold is one institution's request that another
+// withhold the money of an order.
 type holdRow struct {
 	*apiv1.Hold
-	StateText, Why, Type, DirectionText string // state, reason of the answer, risk type, direction
-	Money                               string // the amount held, or else the requested amount
-	Next                                string // the next step; empty once the hold is over
+	StateText, Why, Type, DirectionText string // Why is the reason given with the answer
+	Money                               string // the amount held or, if none, the amount requested
+	Next                                string // the next step; empty once the hold has ended
 	NextMS                              int64  // deadline of the next step, in Unix ms
-	Ours                                bool   // this institution has to take the next step
+	Ours                                bool   // it is this institution's turn
 }
 
 func (l locale) holdRow(h *apiv1.Hold) holdRow {
@@ -35,7 +36,7 @@ func (l locale) holdRow(h *apiv1.Hold) holdRow {
 	return row
 }
 
-// openRow is a row whose details open beside the list.
+// openRow is a row that can be selected to show its details beside the list.
 type openRow struct {
 	holdRow
 	Link string
@@ -44,45 +45,45 @@ type openRow struct {
 
 type holdsView struct {
 	Filter  []field
-	Choices []kindChoice
+	Choices []filterLink
 	Rows    []openRow
-	Open    *holdView      // the hold whose details are beside the list
-	Group   *holdGroupView // nil unless the address names a group
-	Waiting int            // holds that wait for a decision here
-	Partly  bool           // there are more holds than were read
-	CanAsk  bool           // the person is allowed to ask for holds
+	Open    *holdView      // the selected hold
+	Group   *holdGroupView // nil unless the URL selects a group
+	Waiting int            // number of holds awaiting our decision
+	Partly  bool           // the list is truncated
+	CanAsk  bool           // the user may request holds
 	Sheet   string
 	Fault   *errorView
-	// Filtered is set if the address names a filter.
+	// Filtered is set if the URL contains a filter.
 	Filtered bool
 	pager
 }
 
-// partnerFilter returns the fields of the filter for holds and warnings.
+// partnerFilter returns the filter fields shared by the lists of holds and warnings.
 func (c *Console) partnerFilter(v *visit, states fields.Words) ([]field, error) {
 	query := v.URL.Query()
 	partners, err := v.partnerChoices(query.Get("partner"))
 	return []field{
-		{Name: "state", Label: "State", Value: query.Get("state"), Options: v.optionsOf(states, option{"", v.translate("Open")}, option{"all", v.translate("All")})},
+		{Name: "state", Label: "State", Value: query.Get("state"), Options: v.wordOptions(states, option{"", v.translate("Open")}, option{"all", v.translate("All")})},
 		{Name: "partner", Label: "Partner", Value: query.Get("partner"), Example: v.translate("All"), Institutions: partners},
-		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: v.optionsOf(fields.Directions, option{"", v.translate("All")})},
+		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: v.wordOptions(fields.Directions, option{"", v.translate("All")})},
 		{Name: "order", Label: "Order", Value: query.Get("order")}}, err
 }
 
-// optionsOf returns the first choices, followed by the words that a field can have.
-func (l locale) optionsOf(words fields.Words, first ...option) []option {
+// wordOptions returns the leading options followed by one option per word.
+func (l locale) wordOptions(words fields.Words, options ...option) []option {
 	for _, w := range words {
-		first = append(first, option{w.Name, l.either(w.English, w.Chinese)})
+		options = append(options, option{w.Name, l.either(w.English, w.Chinese)})
 	}
-	return first
+	return options
 }
 
-// allowedStates returns the states that a filter allows. Without a name, it returns the open
-// states. For the name "all" it returns nil, which allows every state.
-func allowedStates(name string, open ...string) []string {
+// allowedStates converts the "state" filter to a list of states. The default is openStates, and
+// "all" yields nil, which matches every state.
+func allowedStates(name string, openStates ...string) []string {
 	switch name {
 	case "":
-		return open
+		return openStates
 	case "all":
 		return nil
 	}
@@ -91,10 +92,9 @@ func allowedStates(name string, open ...string) []string {
 
 var errLimitReached = errors.New("enough was read")
 
-// holds returns the holds that match the filter. Holds that wait for a decision here come first,
-// then holds with another task for this institution. The others are sorted by their last change,
-// the newest first.
-func (c *Console) holds(v *visit) (list []*apiv1.Hold, isPartial bool, err error) {
+// findHolds returns the holds that match the filter, sorted by holdRank. Holds that need action are
+// then sorted by deadline, and the rest by most recent change.
+func (c *Console) findHolds(v *visit) (list []*apiv1.Hold, isPartial bool, err error) {
 	query := v.URL.Query()
 	if err := v.resolvePartner(query); err != nil {
 		return nil, false, err
@@ -102,7 +102,7 @@ func (c *Console) holds(v *visit) (list []*apiv1.Hold, isPartial bool, err error
 	request := &apiv1.ListHoldsRequest{States: allowedStates(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
 		Direction: query.Get("direction"), Order: strings.TrimSpace(query.Get("order")), NewestFirst: true,
 		Group: query.Get("group"), Complaint: query.Get("complaint")}
-	if request.Order != "" && query.Get("state") == "" { // a search for one order also finds closed holds
+	if request.Order != "" && query.Get("state") == "" { // a search by order includes closed holds
 		request.States = nil
 	}
 	err = c.node.Holds(v.Context(), request, func(hold *apiv1.Hold) error {
@@ -121,17 +121,17 @@ func (c *Console) holds(v *visit) (list []*apiv1.Hold, isPartial bool, err error
 			return order
 		}
 		if holdRank(a) < 2 {
-			_, first := fields.NextStep(a)
-			_, second := fields.NextStep(b)
-			return cmp.Compare(first, second)
+			_, deadlineA := fields.NextStep(a)
+			_, deadlineB := fields.NextStep(b)
+			return cmp.Compare(deadlineA, deadlineB)
 		}
 		return cmp.Compare(b.Cursor, a.Cursor)
 	})
 	return list, isPartial, err
 }
 
-// holdRank returns the rank of a hold in lists: 0 if this institution has to decide about it, 1 if
-// this institution has another task, and 2 otherwise.
+// holdRank returns 0 if a hold awaits this institution's decision, 1 if it needs another action
+// here, and 2 otherwise.
 func holdRank(h *apiv1.Hold) int {
 	switch {
 	case fields.WaitsForPerson(h):
@@ -142,9 +142,9 @@ func holdRank(h *apiv1.Hold) int {
 	return 2
 }
 
-// holdKinds has the filters for open holds that the page offers as links. The address of the page
-// has the name of the chosen filter.
-var holdKinds = []struct {
+// holdFilters lists the quick filters for open holds. name is the value of the "kind" query
+// parameter.
+var holdFilters = []struct {
 	english, chinese, name string
 	matches                func(*apiv1.Hold) bool
 }{
@@ -154,17 +154,16 @@ var holdKinds = []struct {
 	{"Money held", "止付中", "held", fields.IsHeld},
 }
 
-// kindChoice is a link that filters a list, with the number of rows that the filter matches.
-type kindChoice struct {
+// filterLink is a link to a filtered list, with the number of matching rows.
+type filterLink struct {
 	Text, Address string
 	Count         string
 	Chosen        bool
 }
 
-// chooseHolds returns the links that filter the open holds, and the holds that match the chosen
-// filter. If the address names a state or an order, the person searches for something else. Then it
-// returns no links, and the whole list.
-func (v *visit) chooseHolds(list []*apiv1.Hold) (choices []kindChoice, chosen []*apiv1.Hold, err error) {
+// filterHolds returns the quick filter links and the holds that match the selected filter. When the
+// URL filters by state or order, it returns no links and all holds.
+func (v *visit) filterHolds(list []*apiv1.Hold) (choices []filterLink, selected []*apiv1.Hold, err error) {
 	query := v.URL.Query()
 	kind := query.Get("kind")
 	if query.Get("state") != "" || query.Get("order") != "" {
@@ -174,7 +173,7 @@ func (v *visit) chooseHolds(list []*apiv1.Hold) (choices []kindChoice, chosen []
 	for _, name := range []string{"open", "page", "kind"} {
 		query.Del(name)
 	}
-	for _, k := range holdKinds {
+	for _, k := range holdFilters {
 		var matching []*apiv1.Hold
 		for _, hold := range list {
 			if k.matches(hold) {
@@ -184,12 +183,12 @@ func (v *visit) chooseHolds(list []*apiv1.Hold) (choices []kindChoice, chosen []
 		if k.name != "" {
 			query.Set("kind", k.name)
 		}
-		choices = append(choices, kindChoice{v.either(k.english, k.chinese), pageURL("holds", query), explain.Many(len(matching)), k.name == kind})
+		choices = append(choices, filterLink{v.either(k.english, k.chinese), pageURL("holds", query), explain.Many(len(matching)), k.name == kind})
 		if k.name == kind {
-			chosen, err = matching, nil
+			selected, err = matching, nil
 		}
 	}
-	return choices, chosen, err
+	return choices, selected, err
 }
 
 var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be left out")
@@ -205,7 +204,7 @@ func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error
 	if page.Filter, err = c.partnerFilter(v, fields.HoldStates); err != nil {
 		return err
 	}
-	list, isPartial, err := c.holds(v)
+	list, isPartial, err := c.findHolds(v)
 	for _, hold := range list {
 		if fields.WaitsForPerson(hold) {
 			page.Waiting++
@@ -213,7 +212,7 @@ func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error
 	}
 	if err == nil {
 		page.Partly = isPartial
-		page.Choices, list, err = v.chooseHolds(list)
+		page.Choices, list, err = v.filterHolds(list)
 	}
 	if err == nil {
 		page.pager, err = v.newPager("holds", len(list), rowsPerPage)
@@ -240,26 +239,26 @@ func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error
 	return v.show(status, "holds.html", "Hold requests", pageURL("holds", v.URL.Query()), page)
 }
 
-// openHold returns the hold whose details the page shows beside the list. That is the hold with the
-// given id or, without an id, the first hold of the list.
+// openHold returns the hold to show beside the list: the one with the given id or, by default, the
+// first.
 func (c *Console) openHold(v *visit, id string, list []*apiv1.Hold) (*holdView, error) {
 	if id == "" {
 		if len(list) == 0 {
 			return nil, nil
 		}
-		return c.holdViewOf(v, list[0], url.Values{})
+		return c.newHoldView(v, list[0], url.Values{})
 	}
 	hold, err := c.holdByID(v, id)
 	if err != nil {
 		return nil, err
 	}
-	return c.holdViewOf(v, hold, url.Values{})
+	return c.newHoldView(v, hold, url.Values{})
 }
 
 func (c *Console) holdsCSV(v *visit) error {
-	list, _, err := c.holds(v)
+	list, _, err := c.findHolds(v)
 	if err == nil {
-		_, list, err = v.chooseHolds(list)
+		_, list, err = v.filterHolds(list)
 	}
 	if err != nil {
 		return err

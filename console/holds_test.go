@@ -16,7 +16,8 @@ import (
 
 const holdID, warningID = "0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"
 
-// acquirerNode returns the node of an acquirer. A wallet has sent it a hold request and a warning.
+// acquirerNode returns an acquirer's node that has received a hold request and a warning from a
+// wallet.
 func acquirerNode() *fakeNode {
 	node := &fakeNode{}
 	node.profile.Institution = "acquirer"
@@ -40,15 +41,15 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 		t.Error("holds that wait for a decision do not come first, or the others are not sorted by their last change")
 	}
 	if len(node.holdFilter.States) != 3 {
-		t.Errorf("without a filter, the node was asked for the states %v", node.holdFilter.States)
+		t.Errorf("default filter has states %v, want the 3 open ones", node.holdFilter.States)
 	}
 	web.get(200, "holds?state=refused&partner=wallet&direction=received&order=A-3")
 	if want := (&apiv1.ListHoldsRequest{States: []string{"refused"}, Partner: "wallet", Direction: "received", Order: "A-3", NewestFirst: true}); !proto.Equal(node.holdFilter, want) {
-		t.Errorf("the node was asked for %v", node.holdFilter)
+		t.Errorf("unexpected hold filter %v", node.holdFilter)
 	}
 	wantTexts(t, web.get(200, "holds.csv"), "1250.00", "node n3 of bank does not answer")
 	if table := web.get(200, "holds.csv?kind=ours"); !strings.Contains(table, "A-2") || strings.Contains(table, "A-1") {
-		t.Errorf("the sheet has other holds than the page: %s", table)
+		t.Errorf("CSV ignores the page's filter: %s", table)
 	}
 	for _, page := range []string{"holds?kind=none", "holds.csv?kind=none"} {
 		wantTexts(t, web.get(400, page), "kind: must be")
@@ -70,7 +71,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
 	wantTexts(t, web.get(200, holdPage), "It is held", `value="1,250.00"`)
 	for _, tc := range []struct {
-		name, formErr string
+		name, wantErr string
 		fields        []string
 	}{
 		{"no payer", "“Whose customer paid the order?” is missing", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
@@ -80,13 +81,13 @@ func TestAcquirerAnswersHold(t *testing.T) {
 		{"a comma in place of the decimal point", "“Amount held”: &#34;12,50&#34; is not an amount", []string{"held-amount", "12,50", "held-whole", "2000", "held-payer", "theirs"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			wantTexts(t, web.post(400, holdPage, append(tc.fields, "act", "held")...), tc.formErr, `value="2000"`)
+			wantTexts(t, web.post(400, holdPage, append(tc.fields, "act", "held")...), tc.wantErr, `value="2000"`)
 		})
 	}
 	web.post(200, holdPage, "act", "held", "held-amount", "1,000.50", "held-whole", "2000", "held-payer", "theirs")
 	want := []proto.Message{&apiv1.AnswerHoldRequest{Id: holdID, Answer: "allow"}, &apiv1.AnswerHoldRequest{Id: holdID, Answer: "held", Amount: 100_050, OrderAmount: 200_000, PaidBy: "wallet"}}
 	if len(node.requests) != 2 || !proto.Equal(node.requests[0], want[0]) || !proto.Equal(node.requests[1], want[1]) {
-		t.Errorf("the node was told %v", node.requests)
+		t.Errorf("unexpected requests %v", node.requests)
 	}
 	web.get(404, "holds/none")
 }
@@ -115,7 +116,7 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 	wantTexts(t, web.post(200, "holds/ask", append(fields, "do", "change")...), `value="W-9"`, "Continue")
 	web.post(200, "holds/ask", append(fields, "do", "send")...)
 	if want := (&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 1250, Currency: "CNY", Code: 12, Words: "a scam", Hours: 24}); len(node.requests) != 1 || !proto.Equal(node.requests[0], want) {
-		t.Errorf("the node was asked %v", node.requests)
+		t.Errorf("unexpected requests %v", node.requests)
 	}
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
 	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours, 72 at most”: 73 must be from 1 to 72")
@@ -141,7 +142,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 	wantTexts(t, web.get(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
 	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner that we look at it")
 	if len(node.requests) != 0 {
-		t.Error("the partner got an answer although the warning was only read")
+		t.Error("merely viewing the warning sent an answer")
 	}
 	web.post(200, warningPage, "act", "seen")
 	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done” is missing", `value="we look"`)
@@ -149,13 +150,13 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 	web.post(200, warningPage, "result", "not_confirmed")
 	for i, want := range []*apiv1.AnswerWarningRequest{{Id: warningID, Answer: "seen"}, {Id: warningID, Answer: "done", Result: 3, Words: "closed"}, {Id: warningID, Answer: "not_confirmed"}} {
 		if !proto.Equal(node.requests[i], want) {
-			t.Errorf("the node was told %v, want %v", node.requests[i], want)
+			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
 	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one a line, 10 at most” is missing")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
-		t.Errorf("the node was told %v", node.requests[3])
+		t.Errorf("unexpected requests %v", node.requests[3])
 	}
 }
 
@@ -167,16 +168,16 @@ func TestSmallHoldsCanBeApprovedAutomatically(t *testing.T) {
 	web.post(200, "holds/partners", "partner", "wallet", "currency", "RMB", "amount", "1,000", "hours", "24")
 	web.post(200, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", "0")
 	if want := (&apiv1.SetAcceptanceRequest{Partner: "wallet", Currency: "CNY", Amount: 100_000, Hours: 24}); !proto.Equal(node.requests[0], want) || node.requests[1].(*apiv1.SetAcceptanceRequest).Amount != 0 {
-		t.Errorf("the node was told %v", node.requests)
+		t.Errorf("unexpected requests %v", node.requests)
 	}
 	wantTexts(t, web.get(200, "holds/partners.csv"), "wallet,Requests from partners,7,0,5")
 }
 
 func TestOperatorsOnlyReadHoldsAndAuditorsHaveNone(t *testing.T) {
 	web := openConsole(t, withRole(t, acquirerNode(), "operator"), "")
-	for _, at := range []string{"holds", "holds/" + holdID, "warnings/" + warningID, "holds/partners"} {
-		if _, page, _ := strings.Cut(web.get(200, at), "<main"); strings.Contains(page, `method="post"`) || strings.Contains(page, "holds/ask") {
-			t.Errorf("%s offers an operator forms that nodes refuse", at)
+	for _, path := range []string{"holds", "holds/" + holdID, "warnings/" + warningID, "holds/partners"} {
+		if _, page, _ := strings.Cut(web.get(200, path), "<main"); strings.Contains(page, `method="post"`) || strings.Contains(page, "holds/ask") {
+			t.Errorf("%s shows forms to a read-only operator", path)
 		}
 	}
 	if page := openConsole(t, withRole(t, acquirerNode(), "auditor"), "").get(200, "ask"); strings.Contains(page, "Hold requests") {
@@ -198,7 +199,7 @@ func TestInboxLeadsToHoldsWarningsAndPartners(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox.csv"), "1250.00,CNY,"+holdID)
 }
 
-// A request that was allowed lapses unless the money is held in time.
+// An approved request still lapses unless the money is withheld in time.
 func TestAllowedHoldIsNotHeldYet(t *testing.T) {
 	node := acquirerNode()
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "Li", partner.ToHold
@@ -228,17 +229,16 @@ func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
 	}
 }
 
-// People write amounts and currencies in several ways. The pages accept the same ways as the
-// command line.
+// The pages accept the same spellings of amounts and currencies as the command line.
 func TestAmountsAreReadInUsualForms(t *testing.T) {
-	for _, written := range [][2]string{{"人民币", "500元"}, {"人民币元", "¥500.00"}, {"ＣＮＹ", "５００"}, {"rmb", "CNY 500"}} {
+	for _, spelling := range [][2]string{{"人民币", "500元"}, {"人民币元", "¥500.00"}, {"ＣＮＹ", "５００"}, {"rmb", "CNY 500"}} {
 		node := acquirerNode()
 		web := openConsole(t, node, "")
-		web.post(200, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", written[0], "amount", written[1], "hours", "24", "do", "send")
-		web.post(200, "holds/partners", "partner", "wallet", "currency", written[0], "amount", written[1], "hours", "24")
+		web.post(200, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", spelling[0], "amount", spelling[1], "hours", "24", "do", "send")
+		web.post(200, "holds/partners", "partner", "wallet", "currency", spelling[0], "amount", spelling[1], "hours", "24")
 		for i, want := range []proto.Message{&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 50_000, Currency: "CNY", Code: 12, Hours: 24}, &apiv1.SetAcceptanceRequest{Partner: "wallet", Amount: 50_000, Currency: "CNY", Hours: 24}} {
 			if len(node.requests) != 2 || !proto.Equal(node.requests[i], want) {
-				t.Errorf("%v: the node was told %v, want %v", written, node.requests, want)
+				t.Errorf("%v: got request %v, want %v", spelling, node.requests, want)
 			}
 		}
 	}

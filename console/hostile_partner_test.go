@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// addHostilePartners adds holds, warnings and partners with hostile texts. Only fields that an
-// address or the program's own tables determine have usual values.
+// addHostilePartners adds holds, warnings and partners filled with [hostile] text. Ids and states
+// stay valid so that the pages can be found.
 func addHostilePartners(node *fakeNode) *fakeNode {
 	askedHold, heldMoney, sentRequest := fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{})
 	askedHold.Id, askedHold.State, askedHold.Received, askedHold.AllowedBy = holdID, "asked", true, ""
@@ -31,18 +31,18 @@ func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 		web := openConsole(t, addHostilePartners(&fakeNode{}), "")
 		web.get(200, "ask?lang="+language)
 		for name, page := range map[string]string{
-			"holds":             web.get(200, "holds"),
-			"hold asked for":    web.get(200, "holds/"+holdID),
-			"hold":              web.get(200, "holds/"+strings.Repeat("a", 32)),
-			"lapsed hold":       web.get(200, "holds/"+strings.Repeat("b", 32)),
-			"notice":            web.get(200, "holds/"+holdID+"/notice"),
-			"form for a hold":   web.post(400, "holds/ask", "words", hostile, "order", hostile),
-			"what is asked for": web.post(200, "holds/ask", "partner", hostile, "order", "W-9", "words", hostile, "code", "12", "currency", "CNY", "amount", "1"),
-			"warnings":          web.get(200, "warnings"),
-			"warning":           web.get(200, "warnings/"+warningID),
-			"answered warning":  web.get(200, "warnings/"+strings.Repeat("c", 32)),
-			"form to warn":      web.post(400, "warnings/send", "orders", hostile),
-			"partners":          web.get(200, "holds/partners"),
+			"holds":            web.get(200, "holds"),
+			"requested hold":   web.get(200, "holds/"+holdID),
+			"hold":             web.get(200, "holds/"+strings.Repeat("a", 32)),
+			"lapsed hold":      web.get(200, "holds/"+strings.Repeat("b", 32)),
+			"notice":           web.get(200, "holds/"+holdID+"/notice"),
+			"hold form":        web.post(400, "holds/ask", "words", hostile, "order", hostile),
+			"hold summary":     web.post(200, "holds/ask", "partner", hostile, "order", "W-9", "words", hostile, "code", "12", "currency", "CNY", "amount", "1"),
+			"warnings":         web.get(200, "warnings"),
+			"warning":          web.get(200, "warnings/"+warningID),
+			"answered warning": web.get(200, "warnings/"+strings.Repeat("c", 32)),
+			"warning form":     web.post(400, "warnings/send", "orders", hostile),
+			"partners":         web.get(200, "holds/partners"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -55,7 +55,7 @@ func TestHostileTextsOfPartnersAreEscaped(t *testing.T) {
 	}
 }
 
-func TestPartnerSheetsHaveNoFormulas(t *testing.T) {
+func TestPartnerCSVsHaveNoFormulas(t *testing.T) {
 	web := openConsole(t, addHostilePartners(&fakeNode{}), "")
 	for _, name := range []string{"holds.csv", "warnings.csv", "holds/partners.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")

@@ -47,7 +47,7 @@ func (phone *phoneBrowser) saveFile(selector string) string {
 		if len(files) == 1 {
 			return files[0]
 		}
-		time.Sleep(50 * time.Millisecond) // polls, as there is no download event to wait for
+		time.Sleep(50 * time.Millisecond) // poll until the download has finished
 	}
 	phone.t.Fatalf("%s saved no file", selector)
 	return ""

@@ -20,80 +20,80 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inboxRows is the number of entries on a page. Each page reads all entries, because a node keeps
-// at most 20,000.
+// inboxRows is the page size of the inbox. Each page load reads all entries, which is affordable
+// because a node keeps no more than 20,000.
 const inboxRows = 100
 
-// knownIdentifiers has the identifiers that a person has entered in this console, by the token that
-// stands for each. It is kept in memory only.
+// knownIdentifiers maps keyed hashes back to the raw identifiers that the user entered in this
+// session. It is held in memory only.
 type knownIdentifiers struct {
-	mu    sync.Mutex
-	named client.Named
+	mu      sync.Mutex
+	byToken client.Named
 }
 
-func (w *knownIdentifiers) of(e *apiv1.InboxEntry) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.named.Of(e)
+func (k *knownIdentifiers) lookupEntry(e *apiv1.InboxEntry) string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.byToken.Of(e)
 }
 
-func (w *knownIdentifiers) add(more client.Named) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.named == nil {
-		w.named = client.Named{}
+func (k *knownIdentifiers) add(identifiers client.Named) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.byToken == nil {
+		k.byToken = client.Named{}
 	}
-	maps.Copy(w.named, more)
+	maps.Copy(k.byToken, identifiers)
 }
 
 type inboxView struct {
-	Others        []todo       // hub tasks without an entry in the inbox
-	toDo          int          // number of these tasks
-	Choices       []kindChoice // the kinds of entries
-	ChosenKind    string       // the chosen kind in words; empty for several kinds
+	Others        []todo       // hub tasks that are not inbox entries
+	otherCount    int          // number of those tasks
+	Choices       []filterLink // filter links
+	ChosenKind    string       // description of the selected kind, if there is one
 	Entries       []inboxEntry
 	All           bool
-	OtherViewLink string // address that also shows settled entries, or hides them
-	Query         string // parameters of this address, which the forms send back
+	OtherViewLink string // URL that toggles showing closed entries
+	Query         string // the current query, which the forms post back
 	pager
 	Results     []option
 	Actions     []string
 	Kinds       []string
 	Done        string
 	Fault       *errorView
-	Again       url.Values // form to send again if a colleague was faster
-	EntryToTake string     // id of the entry to take, if the person's name is unknown
-	TakeForm    url.Values // form to send again with the name
-	Person      string     // name of the person
-	Named       url.Values // the form with customers, if it has unreadable lines
+	Again       url.Values // form to resubmit to override a colleague's change
+	EntryToTake string     // entry to claim once the user has given a name
+	TakeForm    url.Values // form to resubmit with that name
+	Person      string     // the user's name
+	Named       url.Values // the submitted customer list, if it had errors
 }
 
-// inboxEntry is an entry with its texts for the page.
+// inboxEntry is an entry with its display texts.
 type inboxEntry struct {
 	*apiv1.InboxEntry
 	Title, Name, Type, Link string
 	About                   string // the partner, the order and the amount
-	Due                     string // when to answer a hold request, or when the hold ends
+	Due                     string // a hold's answer deadline or end
 	Ended                   string // how the complaint, request, hold or warning ended
-	TellsOthers             bool   // other institutions learn what this one has done
-	CanTakeOver             bool   // a colleague has taken the entry
-	Waits                   bool   // only an answer to the partner settles the entry
+	TellsOthers             bool   // the action taken is shared with other institutions
+	CanTakeOver             bool   // a colleague has claimed the entry
+	Waits                   bool   // closes only when the partner is answered
 	Words                   []string
 	LinkChoices             []option // buttons that decide whether a merchant belongs to a case
-	Undo                    string   // the command that takes back the institution's listings
+	Undo                    string   // shell command that withdraws the listings
 }
 
-// results returns the choices for the result of an entry that a person settles.
-func (l locale) results() []option {
-	list := []option{{"confirmed", l.translate("it was right")}, {"wrong", l.translate("it was wrong")}}
+// resultOptions returns the results that the user can record when closing an entry.
+func (l locale) resultOptions() []option {
+	options := []option{{"confirmed", l.translate("it was right")}, {"wrong", l.translate("it was wrong")}}
 	for _, r := range risk.HandlingResults() {
-		list = append(list, option{strconv.Itoa(int(r.Code)), l.either(r.English, r.Chinese)})
+		options = append(options, option{strconv.Itoa(int(r.Code)), l.either(r.English, r.Chinese)})
 	}
-	return list
+	return options
 }
 
-// inboxPage shows the start page of an institution. For the hub, or with a filter in the address,
-// it shows the list of entries.
+// inboxPage shows a member's start page. For the hub, or when the URL has a filter, it shows the
+// list of entries instead.
 func (c *Console) inboxPage(v *visit) error {
 	if query := v.URL.Query(); c.node.Profile().Role() != roleHub && !query.Has("all") && !query.Has("what") {
 		return c.startPage(v)
@@ -101,15 +101,14 @@ func (c *Console) inboxPage(v *visit) error {
 	return c.showInbox(v, http.StatusOK, &inboxView{})
 }
 
-// showInboxError shows the inbox with an error.
 func (c *Console) showInboxError(v *visit, status int, err error) error {
 	return c.showInbox(v, status, &inboxView{Fault: v.explainError(err)})
 }
 
-// showInbox shows the inbox, and fills in the fields that do not depend on the caller.
+// showInbox fills in the rest of page and renders it.
 func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	query := v.URL.Query()
-	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", v.results(), identifierChoices.Kinds, c.resolveUserName("")
+	page.All, page.Results, page.Kinds, page.Person = query.Get("all") == "yes", v.resultOptions(), identifierChoices.Kinds, c.resolveUserName("")
 	for a := risk.Allow; a.Valid(); a++ {
 		page.Actions = append(page.Actions, a.String())
 	}
@@ -119,20 +118,20 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	}
 	switch {
 	case c.role == roleHub:
-		page.Others, page.toDo = c.hubTasksOutsideInbox(v)
+		page.Others, page.otherCount = c.hubTasksOutsideInbox(v)
 		if query.Has("what") || cmp.Or(query.Get("page"), "1") != "1" {
 			page.Others = nil
 		}
 	case c.role != roleHub && !page.All:
 		c.countTasks(entries, 0)
 	}
-	page.Choices, entries = v.chooseEntries(page, entries, query)
+	page.Choices, entries = v.filterEntries(page, entries, query)
 	sortByDeadline(entries, v.now())
 	if page.pager, err = v.newPager("inbox", len(entries), inboxRows); err != nil {
 		if number, _ := strconv.Atoi(query.Get("page")); number <= page.Pages {
 			return err
 		}
-		query.Set("page", strconv.Itoa(page.Pages)) // the last entry of the page was settled
+		query.Set("page", strconv.Itoa(page.Pages)) // the last page has just become empty
 		return v.redirect(pageURL("inbox", query))
 	}
 	if len(query) > 0 {
@@ -140,7 +139,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	}
 	entries = entries[page.from:page.to]
 	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.of(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+		row := inboxEntry{InboxEntry: e, Title: v.entryTitle(e), Name: c.identifiers.lookupEntry(e), Type: v.riskType(e.Code), Link: entryURL(e), TellsOthers: client.TellsOthers(e), Waits: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
@@ -158,7 +157,6 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 	return v.show(status, "inbox.html", "Inbox", pageURL("inbox", v.URL.Query()), page)
 }
 
-// entryTitle returns the title of an entry in the inbox.
 func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
 		return l.describeEntry(e)
@@ -169,7 +167,7 @@ func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 	return l.describeEntry(e)
 }
 
-// entryURL returns the page on which a person deals with the entry. It is empty if there is none.
+// entryURL returns the page where the user deals with the entry, or "" if there is none.
 func entryURL(e *apiv1.InboxEntry) string {
 	switch {
 	case e.Escrow != "":
@@ -180,7 +178,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return pageURL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
 	case e.Complaint != "":
 		return "complaints/" + e.Complaint
-	case e.What == "payments_passed" && e.UndoTo > 0: // of a whole import
+	case e.What == "payments_passed" && e.UndoTo > 0: // covers a whole import
 		return "alerts"
 	case e.What == "payments_passed":
 		return "alerts/" + e.Listing
@@ -196,66 +194,65 @@ func entryURL(e *apiv1.InboxEntry) string {
 	return ""
 }
 
-// inboxEntries returns the entries, the last changed first. Unless all is true, it leaves out
-// settled entries.
-func (c *Console) inboxEntries(ctx context.Context, all bool) (list []*apiv1.InboxEntry, err error) {
+// inboxEntries returns the entries, most recently changed first.
+func (c *Console) inboxEntries(ctx context.Context, includeClosed bool) (entries []*apiv1.InboxEntry, err error) {
 	states := []string{"new", "taken"}
-	if all {
+	if includeClosed {
 		states = nil
 	}
 	err = c.node.Inbox(ctx, 0, states, func(e *apiv1.InboxEntry) error {
-		list = append(list, e)
+		entries = append(entries, e)
 		return nil
 	})
-	slices.Reverse(list)
-	return list, err
+	slices.Reverse(entries)
+	return entries, err
 }
 
-// handleEntry records that a person has taken an entry or has settled it. If a colleague has
-// changed the entry in the meantime, the page asks the person whether to replace that change.
+// handleEntry records that the user claimed or closed an entry. If a colleague changed the entry in
+// the meantime, it asks whether to override that change.
 func (c *Console) handleEntry(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	in := &apiv1.HandleEntryRequest{Id: v.PathValue("id"), State: v.PostForm.Get("state"), By: strings.TrimSpace(v.PostForm.Get("by")),
+	request := &apiv1.HandleEntryRequest{Id: v.PathValue("id"), State: v.PostForm.Get("state"), By: strings.TrimSpace(v.PostForm.Get("by")),
 		Result: v.PostForm.Get("result"), Anyway: v.PostForm.Get("anyway") != ""}
-	if in.State == "taken" {
-		if in.By = c.resolveUserName(in.By); in.By == "" {
-			return c.showInbox(v, http.StatusOK, &inboxView{EntryToTake: in.Id, TakeForm: v.PostForm})
+	if request.State == "taken" {
+		if request.By = c.resolveUserName(request.By); request.By == "" {
+			return c.showInbox(v, http.StatusOK, &inboxView{EntryToTake: request.Id, TakeForm: v.PostForm})
 		}
-		if v.PostForm.Has("from") && c.isStillTakenBy(v.Context(), in.Id, v.PostForm.Get("from")) {
-			in.Anyway = true
+		if v.PostForm.Has("from") && c.isStillTakenBy(v.Context(), request.Id, v.PostForm.Get("from")) {
+			request.Anyway = true
 		}
 	}
-	did := risk.Advice(0)
-	if action := v.PostForm.Get("action"); action != "" && in.State == "done" {
+	takenAction := risk.Advice(0)
+	if action := v.PostForm.Get("action"); action != "" && request.State == "done" {
 		var err error
-		if did, err = risk.ParseAdvice(action); err != nil {
+		if takenAction, err = risk.ParseAdvice(action); err != nil {
 			return c.showInboxError(v, http.StatusBadRequest, err)
 		}
 	}
-	entry, err := client.SettleEntry(v.Context(), c.node, in, did)
+	entry, err := client.SettleEntry(v.Context(), c.node, request, takenAction)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
-		repeatForm := url.Values{"id": {in.Id}, "state": {in.State}, "by": {in.By}, "result": {in.Result}, "action": {v.PostForm.Get("action")}}
+		repeatForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {v.PostForm.Get("action")}}
 		return c.showInbox(v, http.StatusConflict, &inboxView{Fault: v.explainError(err), Again: repeatForm})
 	}
 	if err != nil {
 		return c.showInboxError(v, httpStatus(err), err)
 	}
-	if v.PostForm.Get("stay") != "" { // the form was on the page of a matter; see matter
+	if v.PostForm.Get("stay") != "" { // the form was on the entry's own page
 		return v.redirect(entryURL(entry))
 	}
-	query := v.URL.Query() // query of the list that has the entry
+	query := v.URL.Query() // the query of the list that the form was on
 	if !query.Has("all") && !query.Has("what") {
 		query.Set("all", "no")
 	}
 	return v.redirect(pageURL("inbox", query))
 }
 
-var errUnreadCustomers = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
+var errInvalidCustomerLines = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
 
-// watchCustomers replaces the watched customers of one kind. The inbox has an entry when a watched
-// customer is listed, and when the listing ends.
+// watchCustomers replaces the list of watched customers of one kind. The inbox reports when a
+// watched customer is listed and when the listing ends.
 func (c *Console) watchCustomers(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
@@ -264,10 +261,10 @@ func (c *Console) watchCustomers(v *visit) error {
 	if err != nil {
 		return c.showInboxError(v, http.StatusBadRequest, err)
 	}
-	var named client.Named
+	var identifiers client.Named
 	var tokens []*apiv1.AskedToken
 	if v.PostForm.Get("none") == "" {
-		if named, tokens, err = c.readCustomers(v, kind); err != nil {
+		if identifiers, tokens, err = c.readCustomers(v, kind); err != nil {
 			return c.showInbox(v, http.StatusBadRequest, &inboxView{Fault: v.explainError(err), Named: v.PostForm})
 		}
 	}
@@ -275,7 +272,7 @@ func (c *Console) watchCustomers(v *visit) error {
 	if err != nil {
 		return c.showInboxError(v, httpStatus(err), err)
 	}
-	c.identifiers.add(named)
+	c.identifiers.add(identifiers)
 	page := &inboxView{Done: v.translate("Customers of this kind that the inbox watches now: %d.", n)}
 	if kind == risk.KindMerchant {
 		return c.watchCreditCodes(v, page)
@@ -283,17 +280,17 @@ func (c *Console) watchCustomers(v *visit) error {
 	return c.showInbox(v, http.StatusOK, page)
 }
 
-// readCustomers reads the customers from the form. It leaves out lines that cannot be read only if
-// the person has ticked that, because an incomplete list would look complete.
+// readCustomers parses the customer list in the form. Invalid lines are an error unless the user
+// chose to skip them, because a silently shortened list would look complete.
 func (c *Console) readCustomers(v *visit, kind risk.Kind) (client.Named, []*apiv1.AskedToken, error) {
-	var faults []string
-	named, tokens, err := c.node.NameSubjects(v.Context(), kind, strings.NewReader(v.PostForm.Get("values")), func(line int, err error) {
-		faults = append(faults, "line "+strconv.Itoa(line)+": "+err.Error())
+	var lineErrors []string
+	identifiers, tokens, err := c.node.NameSubjects(v.Context(), kind, strings.NewReader(v.PostForm.Get("values")), func(line int, err error) {
+		lineErrors = append(lineErrors, "line "+strconv.Itoa(line)+": "+err.Error())
 	})
-	if err == nil && len(faults) > 0 && (v.PostForm.Get("partial") == "" || len(tokens) == 0) {
-		err = errors.Join(errUnreadCustomers, errors.New(strings.Join(faults[:min(len(faults), 5)], "\n")))
+	if err == nil && len(lineErrors) > 0 && (v.PostForm.Get("partial") == "" || len(tokens) == 0) {
+		err = errors.Join(errInvalidCustomerLines, errors.New(strings.Join(lineErrors[:min(len(lineErrors), 5)], "\n")))
 	}
-	return named, tokens, err
+	return identifiers, tokens, err
 }
 
 func (c *Console) inboxCSV(v *visit) error {
@@ -307,7 +304,7 @@ func (c *Console) inboxCSV(v *visit) error {
 		if e.Amount != 0 {
 			amount = amountCell(e.Amount, e.Currency)
 		}
-		table = append(table, []string{apiv1.Moment(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.of(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.Moment(e.DueMs), e.Result, e.Outcome,
+		table = append(table, []string{apiv1.Moment(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + c.identifiers.lookupEntry(e)), idCell(e.Listing), e.Advice, e.Complaint, apiv1.Moment(e.DueMs), e.Result, e.Outcome,
 			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
 	}
 	return v.sendCSV("inbox", table)

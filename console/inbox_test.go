@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestPersonSettlesEntryOfInbox(t *testing.T) {
+func TestCloseInboxEntry(t *testing.T) {
 	node := &fakeNode{}
 	node.inbox = []*apiv1.InboxEntry{
 		{Id: "rules", What: "rules_changed", State: "new", RulesVersion: 7},
@@ -21,7 +21,7 @@ func TestPersonSettlesEntryOfInbox(t *testing.T) {
 	}
 	web.post(200, "inbox/subject-1", "state", "done", "listing", "41.7", "action", "hold_funds", "result", "confirmed")
 	if len(node.reportedActions) != 1 || node.reportedActions[0] != "41.7 hold_funds confirmed" || len(node.handledEntries) != 1 || node.handledEntries[0].State != "done" || node.handledEntries[0].Result != "confirmed" {
-		t.Errorf("the network got %q, and the node %v", node.reportedActions, node.handledEntries)
+		t.Errorf("got actions %q and updates %v; want one of each", node.reportedActions, node.handledEntries)
 	}
 	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
 	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "watches now: 1")
@@ -30,8 +30,8 @@ func TestPersonSettlesEntryOfInbox(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
 }
 
-// If a colleague has taken an entry, it changes only after a second click. An entry about a
-// complaint that has ended shows the outcome and the listing.
+// Changing an entry claimed by a colleague needs a confirmation. An entry about a closed complaint
+// shows the outcome and the listing.
 func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
 	node := &fakeNode{}
 	node.claimedBy = "Li"
@@ -45,12 +45,12 @@ func TestEntryOfColleagueIsTakenOnlyAfterConfirmation(t *testing.T) {
 	wantTexts(t, page, "43.1", "Ended: ")
 	page += web.get(200, "inbox?all=no")
 	if strings.Contains(page, `name="action"`) {
-		t.Error("the page asks for a measure although the listing has ended")
+		t.Error("page asks for an action although the listing has ended")
 	}
 	wantTexts(t, web.post(409, "inbox/subject-1", "state", "taken"), "Li has taken the entry", "Do it anyway", `name="anyway" value="yes"`, `name="by" value="Wang"`)
 	web.post(200, "inbox/subject-1", "state", "taken", "by", "Wang", "anyway", "yes")
 	if len(node.handledEntries) != 1 || node.handledEntries[0].By != "Wang" {
-		t.Errorf("the node was told %v", node.handledEntries)
+		t.Errorf("got updates %v, want 1 by Wang", node.handledEntries)
 	}
 }
 

@@ -10,79 +10,78 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// chooseEntries returns links that filter the inbox, and the entries that the filter in the address
-// matches. The address can name one kind of entries, such as hold_asked, or a topic with several
-// kinds, such as holds.
-func (v *visit) chooseEntries(page *inboxView, entries []*apiv1.InboxEntry, query url.Values) (choices []kindChoice, chosen []*apiv1.InboxEntry) {
-	what, all := query.Get("what"), "no"
+// filterEntries returns the inbox's filter links and the entries that match the "what" parameter.
+// That parameter is either one kind, such as "hold_asked", or a topic covering several kinds, such
+// as "holds".
+func (v *visit) filterEntries(page *inboxView, entries []*apiv1.InboxEntry, query url.Values) (choices []filterLink, selected []*apiv1.InboxEntry) {
+	filter, showAll := query.Get("what"), "no"
 	if page.All {
-		all = "yes"
+		showAll = "yes"
 	}
-	link := func(all, what string) string {
-		query := url.Values{"all": {all}}
-		if what != "" {
-			query.Set("what", what)
+	link := func(showAll, filter string) string {
+		query := url.Values{"all": {showAll}}
+		if filter != "" {
+			query.Set("what", filter)
 		}
 		return pageURL("inbox", query)
 	}
-	if page.OtherViewLink = link("yes", what); page.All {
-		page.OtherViewLink = link("no", what)
+	if page.OtherViewLink = link("yes", filter); page.All {
+		page.OtherViewLink = link("no", filter)
 	}
-	counts, news := map[string]int{}, 0
+	counts, noticeCount := map[string]int{}, 0
 	for _, entry := range entries {
 		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.All && v.console.isNotice(entry)
 		if isNotice {
-			news++
+			noticeCount++
 		} else {
 			counts[topicName]++
 		}
-		if what == entry.What || isNotice && what == noticeFilter || !isNotice && (what == "" || what == topicName) {
-			chosen = append(chosen, entry)
+		if filter == entry.What || isNotice && filter == noticeFilter || !isNotice && (filter == "" || filter == topicName) {
+			selected = append(selected, entry)
 		}
 	}
-	choices = []kindChoice{{v.either("All", "全部"), link(all, ""), explain.Many(len(entries) - news + page.toDo), what == ""}}
+	choices = []filterLink{{v.either("All", "全部"), link(showAll, ""), explain.Many(len(entries) - noticeCount + page.otherCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, kindChoice{v.withCount(k.topic.badge, 0), link(all, k.topic.name), explain.Many(n), what == k.topic.name})
+			choices = append(choices, filterLink{v.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.Many(n), filter == k.topic.name})
 			delete(counts, k.topic.name)
 		}
 	}
-	if news > 0 {
-		choices = append(choices, kindChoice{v.either("Good to know", "进展通知"), link(all, noticeFilter), explain.Many(news), what == noticeFilter})
+	if noticeCount > 0 {
+		choices = append(choices, filterLink{v.either("Good to know", "进展通知"), link(showAll, noticeFilter), explain.Many(noticeCount), filter == noticeFilter})
 	}
-	if k := lookupEntryKind(what); what != "" && k.topic != otherTopic {
-		page.ChosenKind = v.withCount(k.several, len(chosen))
+	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
+		page.ChosenKind = v.withCount(k.several, len(selected))
 	}
-	if what == "payments_passed" && len(chosen) > 0 { // one payee can have several entries
-		page.ChosenKind = v.passedPaymentsText(chosen)
+	if filter == "payments_passed" && len(selected) > 0 { // one payee can have several entries
+		page.ChosenKind = v.passedPaymentsText(selected)
 	}
-	return choices, chosen
+	return choices, selected
 }
 
-// sortByDeadline puts the entries into the order of the start page. Settled entries come last.
+// sortByDeadline sorts entries as the start page does, with closed entries last.
 func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
-	settled := func(entry *apiv1.InboxEntry) int {
+	closedRank := func(entry *apiv1.InboxEntry) int {
 		if entry.State == "done" {
 			return 1
 		}
 		return 0
 	}
 	slices.SortStableFunc(entries, func(a, b *apiv1.InboxEntry) int {
-		if order := settled(a) - settled(b); order != 0 || a.State == "done" {
+		if order := closedRank(a) - closedRank(b); order != 0 || a.State == "done" {
 			return order
 		}
 		return cmp.Or(cmp.Compare(effectiveDeadline(a, now), effectiveDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
 	})
 }
 
-// hubTasksOutsideInbox returns rows for the tasks of the hub for which the inbox has no entries,
-// and the number of these tasks. They are drafts that wait for a signature, and nodes that do not
-// answer.
+// hubTasksOutsideInbox returns rows for the hub's tasks that are not inbox entries, and the number
+// of those tasks. They are unsigned drafts and unresponsive nodes.
 func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
-	nodes := c.startReadingNodes(time.Minute)
+	waitForStatus := c.startReadingNodes(time.Minute)
 	var tasks hubTasks
 	c.addPendingDrafts(v, &tasks)
-	status, _ := nodes(todayWait)
+	status, _ := waitForStatus(todayWait)
 	tasks.downNodes = downNodes(newNodeViews(status.GetRows(), v.now()))
 	c.outages.annotate(tasks.downNodes)
 	return mostUrgentRows(v.hubRows(&tasks)), tasks.count()

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A person settles the entries of one kind without choosing the kind again after each.
+// The user can work through one kind of entry without reselecting the filter each time.
 func TestInboxKeepsFilterAfterEntryIsSettled(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox?what=payments_passed")
 	page := web.get(200, "inbox?what=payments_passed")
@@ -29,13 +29,13 @@ func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
 	page := web.get(200, "inbox?all=no")
 	wantInOrder(t, page, `aria-current="true">All 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
 	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=10"), `aria-current="true">Hold request 1,000<`, "Page 10 of 10")
-	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // its last entry was settled
+	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // as if the last page had just become empty
 	wantTexts(t, web.get(400, "inbox?all=no&page=x"), "page: there are pages 1 to 30")
 	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
 }
 
-// The menu shows the number of tasks beside the entry that leads to them. Notices count only under
-// Today.
+// Each menu entry shows the number of tasks under it. Entries that only need a look count under
+// Today alone.
 func TestMenuCountsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, "rules")
@@ -45,13 +45,13 @@ func TestMenuCountsTasks(t *testing.T) {
 		t.Errorf("other menu entries have numbers too: %s", page)
 	}
 	node.inbox = node.inbox[:2]
-	wantTexts(t, web.get(200, "ask"), `Today<span class="count">5<`) // the old number stays for a minute
+	wantTexts(t, web.get(200, "ask"), `Today<span class="count">5<`) // the count is cached for a minute
 	web.post(200, "inbox/complaint", "state", "done")
 	wantTexts(t, web.get(200, "ask?lang=zh-CN"), `今日<span class="count">2<`)
 	wantInOrder(t, openConsole(t, largeNetworkNode(t), "rules").get(200, "ask"), `Today<span class="count">99&#43;<`, `Requests<span class="count">99&#43;<`)
 }
 
-// Drafts and silent nodes are tasks of the hub, too, but its inbox has no entries for them.
+// Drafts and unresponsive nodes count as hub tasks, although they are not inbox entries.
 func TestHubMenuCountsSignaturesAndSilentNodes(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets, node.source = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}}}, []byte(hostileRules)

@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// partnerEntryTitles has the titles of inbox entries about partners. A partner is the other
-// institution of a hold (a request to keep the money of an order back) or of a warning.
+// partnerEntryTitles holds the titles of inbox entries about partners. A partner is the institution
+// at the other end of a fraud warning or of a request to hold an order's money.
 var partnerEntryTitles = []field{{Name: "hold_asked", Label: "A partner asks for a hold: decide"}, {Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"}, {Name: "hold_longer", Label: "Police or a court want a hold for longer: decide"},
 	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"}, {Name: "hold_answered", Label: "Your hold request was answered"}, {Name: "hold_lapsed", Label: "Nobody has answered your hold request"}, {Name: "hold_ended", Label: "A hold that you have asked for has ended"},
 	{Name: "holds_not_theirs", Label: "A partner asks for holds on orders that its customers have not paid"},
 	{Name: "warning_received", Label: "A partner warns of orders"}, {Name: "warning_answered", Label: "Your warning was answered"}}
 
-// partnerLink returns the page of the hold or the warning, or the page of all partners. It is empty
-// for other entries.
+// partnerLink returns the URL for an entry about a hold, a warning or a partner, and "" for other
+// entries.
 func partnerLink(e *apiv1.InboxEntry) string {
 	switch {
 	case e.Hold != "":
@@ -37,13 +37,12 @@ func partnerLink(e *apiv1.InboxEntry) string {
 	return ""
 }
 
-// canLapse reports whether an entry is about a hold request for which no money is held yet. Such a
-// request lapses if nobody answers it by the entry's due time.
+// canLapse reports whether an entry concerns a hold request whose money has not been withheld yet.
+// Such a request lapses at the entry's due time.
 func canLapse(e *apiv1.InboxEntry) bool {
 	return e.What == "hold_asked" || e.What == "hold_allowed" && e.Outcome == partner.Asked
 }
 
-// fillPartnerTexts fills in the texts of an entry about a partner.
 func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	about := []string{entry.Partner}
 	if entry.Order != "" {

@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The inbox shows in both languages that a report was a mistake. It also shows the command with
-// which an institution takes back its own reports.
+// The inbox explains, in both languages, that a report was a mistake. It also shows the command
+// that withdraws the institution's own reports.
 func TestInboxShowsEffectsOfMistakenReport(t *testing.T) {
 	node := &fakeNode{}
 	node.inbox = []*apiv1.InboxEntry{

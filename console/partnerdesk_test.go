@@ -8,15 +8,15 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// fakePartnerData has the answers of a [fakeNode] to the pages about holds, warnings and partners.
+// fakePartnerData holds a [fakeNode]'s responses for the pages about holds, warnings and partners.
 type fakePartnerData struct {
 	holds        []*apiv1.Hold
 	warnings     []*apiv1.OrderWarning
 	partners     []*apiv1.Partner
 	messages     []*apiv1.KeptMessage
-	holdFilter   *apiv1.ListHoldsRequest // filter of the last search
-	requests     []proto.Message         // requests to change something
-	requestError error                   // returned for each of these requests
+	holdFilter   *apiv1.ListHoldsRequest // the last request to Holds
+	requests     []proto.Message         // all successful mutating requests
+	requestError error                   // if set, mutating requests fail with it
 	notice       string
 }
 

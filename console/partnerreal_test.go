@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// waitForText reads a page again and again until it has a text, which the other institution's node
-// has to send first.
+// waitForText reloads a page until it contains text. Messages between nodes arrive asynchronously.
 func (web *webClient) waitForText(page, text string) string {
 	web.t.Helper()
 	got := ""
@@ -20,12 +19,12 @@ func (web *webClient) waitForText(page, text string) string {
 	return got
 }
 
-// findID returns the id that follows the first occurrence of a text in a page.
-func findID(t *testing.T, page, before string) string {
+// findID returns the 32-character id that follows the first occurrence of prefix.
+func findID(t *testing.T, page, prefix string) string {
 	t.Helper()
-	_, rest, found := strings.Cut(page, before)
+	_, rest, found := strings.Cut(page, prefix)
 	if !found || len(rest) < 32 {
-		t.Fatalf("no link begins with %s: %s", before, page)
+		t.Fatalf("no id follows %s: %s", prefix, page)
 	}
 	return rest[:32]
 }
@@ -37,24 +36,24 @@ func TestHoldIsAskedForAllowedAndReleased(t *testing.T) {
 	wantTexts(t, wallet.post(200, "holds/ask", request...), "member-2 is asked to hold 1,250.50 CNY of order A-1")
 	page := wallet.post(200, "holds/ask", append(request, "do", "send")...)
 	wantTexts(t, page, "Waits for an answer", "It is not needed any more")
-	hold := "holds/" + findID(t, page, "<code>")
+	holdURL := "holds/" + findID(t, page, "<code>")
 	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
 
 	wantTexts(t, acquirer.waitForText("holds", "A-1"), "wait for a decision here: 1", "1,250.50 CNY")
-	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner asks for a hold"), "/"+hold)
+	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner asks for a hold"), "/"+holdURL)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
-	wantTexts(t, acquirer.post(400, hold, confirmation...), "nobody has allowed this hold", "Allow it")
-	wantTexts(t, acquirer.post(200, hold, "act", "allow"), "Allowed: hold the money, then confirm it")
-	wantTexts(t, acquirer.post(200, hold, confirmation...), "A part of the money is held", "1,000.00 CNY", "It is released")
-	wantTexts(t, acquirer.get(200, hold+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
+	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Allow it")
+	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Allowed: hold the money, then confirm it")
+	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "A part of the money is held", "1,000.00 CNY", "It is released")
+	wantTexts(t, acquirer.get(200, holdURL+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
 
-	wantTexts(t, wallet.waitForText(hold, "A part of the money is held"), "holds the money")
+	wantTexts(t, wallet.waitForText(holdURL, "A part of the money is held"), "holds the money")
 	until := time.Now().AddDate(0, 1, 0).Format(time.DateOnly)
-	wantTexts(t, wallet.post(200, hold, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
-	wantTexts(t, acquirer.waitForText(hold, "Jing No. 7"), "Decide whether it is held until", "Refuse the later end")
-	wantTexts(t, acquirer.post(200, hold, "act", "refused", "refused-words", "send the document"), "send the document")
-	wantTexts(t, acquirer.post(200, hold, "act", "released", "released-reason", "delivered"), "the goods were delivered")
-	wallet.waitForText(hold, "the goods were delivered")
+	wantTexts(t, wallet.post(200, holdURL, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
+	wantTexts(t, acquirer.waitForText(holdURL, "Jing No. 7"), "Decide whether it is held until", "Refuse the later end")
+	wantTexts(t, acquirer.post(200, holdURL, "act", "refused", "refused-words", "send the document"), "send the document")
+	wantTexts(t, acquirer.post(200, holdURL, "act", "released", "released-reason", "delivered"), "the goods were delivered")
+	wallet.waitForText(holdURL, "the goods were delivered")
 	wantTexts(t, wallet.waitForText("inbox?all=no", "A hold that you have asked for has ended"), "Released to the merchant")
 	wantTexts(t, wallet.get(200, "holds/partners.csv"), "member-2,Requests to partners,1,0,0,1,0")
 }
@@ -64,12 +63,12 @@ func TestWarningIsSentSeenAndSettled(t *testing.T) {
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
 	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "named twice")
 	page := wallet.post(200, "warnings/send", "partner", "member-2", "orders", "B-1\nB-2", "code", "12", "words", "one device paid both")
-	warning := "warnings/" + findID(t, page, "<code>")
+	warningURL := "warnings/" + findID(t, page, "<code>")
 	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "wait for your answer: 1")
-	acquirer.post(200, warning, "act", "seen")
-	wallet.waitForText(warning, "Somebody examines it")
-	wantTexts(t, acquirer.post(200, warning, "result", "3", "words", "the merchant is closed"), "Settled: something was done")
-	wantTexts(t, wallet.waitForText(warning, "Settled: something was done"), "the merchant is closed")
+	acquirer.post(200, warningURL, "act", "seen")
+	wallet.waitForText(warningURL, "Somebody examines it")
+	wantTexts(t, acquirer.post(200, warningURL, "result", "3", "words", "the merchant is closed"), "Settled: something was done")
+	wantTexts(t, wallet.waitForText(warningURL, "Settled: something was done"), "the merchant is closed")
 	wallet.waitForText("inbox?all=no", "Your warning was answered")
 	wantTexts(t, acquirer.get(200, "inbox?all=yes"), "A partner warns of orders")
 

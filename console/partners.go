@@ -12,23 +12,24 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// roleOperator is the role of persons who run the machines. They can read requests between
-// institutions, but cannot send or answer them.
+// roleOperator is the role of system administrators. They can read requests between institutions,
+// but cannot send or answer them.
 const roleOperator = "operator"
 
-// partnerNode has the calls to a node for the pages about holds, warnings and partners. A hold is a
-// request to keep the money of an order back. The partner is the other institution.
+// partnerNode is the part of the node API used by the pages about holds, warnings and partners. A
+// hold is a request to withhold the money of an order. The partner is the institution at the other
+// end.
 type partnerNode interface {
 	Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, each func(*apiv1.Hold) error) error
-	AskHold(ctx context.Context, in *apiv1.AskHoldRequest) (*apiv1.Hold, error)
-	ChangeHold(ctx context.Context, in *apiv1.ChangeHoldRequest) (*apiv1.Hold, error)
-	AnswerHold(ctx context.Context, in *apiv1.AnswerHoldRequest) (*apiv1.Hold, error)
-	HoldNotice(ctx context.Context, in *apiv1.GetHoldNoticeRequest) (string, error)
+	AskHold(ctx context.Context, request *apiv1.AskHoldRequest) (*apiv1.Hold, error)
+	ChangeHold(ctx context.Context, request *apiv1.ChangeHoldRequest) (*apiv1.Hold, error)
+	AnswerHold(ctx context.Context, request *apiv1.AnswerHoldRequest) (*apiv1.Hold, error)
+	HoldNotice(ctx context.Context, request *apiv1.GetHoldNoticeRequest) (string, error)
 	Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, each func(*apiv1.OrderWarning) error) error
-	SendWarning(ctx context.Context, in *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error)
-	AnswerWarning(ctx context.Context, in *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error)
+	SendWarning(ctx context.Context, request *apiv1.SendWarningRequest) (*apiv1.OrderWarning, error)
+	AnswerWarning(ctx context.Context, request *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error)
 	Partners(ctx context.Context) ([]*apiv1.Partner, error)
-	SetAcceptance(ctx context.Context, in *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error)
+	SetAcceptance(ctx context.Context, request *apiv1.SetAcceptanceRequest) (*apiv1.Partner, error)
 	PartnerMessages(ctx context.Context, about string, each func(*apiv1.KeptMessage) error) error
 }
 
@@ -59,19 +60,19 @@ func (c *Console) partnerPages() pages {
 	}
 }
 
-// canWrite reports whether the person is allowed to send requests to partners and to answer them.
+// canWrite reports whether the user may send and answer requests.
 func (c *Console) canWrite() bool { return c.node.Profile().Role() != roleOperator }
 
-// partnersView is the page about partners. It shows how often their requests were right, and whose
-// hold requests are accepted automatically.
+// partnersView shows each partner's track record, and whose hold requests are approved
+// automatically.
 type partnersView struct {
 	Tables      []partnerTable
 	Acceptances []acceptanceRow
-	Form        []field // empty for persons who can only read
+	Form        []field // empty for read-only users
 	Fault       *errorView
 }
 
-// partnerTable has the records of the requests in one direction.
+// partnerTable holds the track records for one direction, sent or received.
 type partnerTable struct {
 	Title string
 	Rows  []partnerRow
@@ -105,7 +106,7 @@ func (c *Console) showPartners(v *visit, values url.Values, formErr error) error
 		}
 	}
 	if c.canWrite() {
-		page.Form = formOf(v.locale, fields.AcceptanceForm, values, partners)
+		page.Form = partnerFormFields(v.locale, fields.AcceptanceForm, values, partners)
 	}
 	status := http.StatusOK
 	if formErr != nil {
@@ -123,8 +124,9 @@ func (l locale) partnerTables(list []*apiv1.Partner) []partnerTable {
 	return []partnerTable{received, sent}
 }
 
-// formOf returns the fields of a message to a partner, filled with values.
-func formOf[M any](l locale, form fields.Form[M], values url.Values, partners []institutionChoice) (list []field) {
+// partnerFormFields converts the definition of a partner message into form fields, prefilled from
+// values.
+func partnerFormFields[M any](l locale, form fields.Form[M], values url.Values, partners []institutionChoice) (list []field) {
 	for _, f := range form {
 		input := field{Name: f.Name, Label: f.English, Type: f.Type, Value: f.Default, Example: f.Example}
 		switch f.Name {
@@ -143,19 +145,19 @@ func formOf[M any](l locale, form fields.Form[M], values url.Values, partners []
 	return list
 }
 
-// setAcceptance sets which hold requests of a partner are accepted without a person. An amount of 0
-// ends that.
+// setAcceptance sets the limit up to which a partner's hold requests are approved automatically. An
+// amount of 0 turns this off.
 func (c *Console) setAcceptance(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	in := &apiv1.SetAcceptanceRequest{}
+	request := &apiv1.SetAcceptanceRequest{}
 	err := v.resolvePartner(v.PostForm)
 	if err == nil {
-		err = fields.AcceptanceForm.Read(in, v.PostForm)
+		err = fields.AcceptanceForm.Read(request, v.PostForm)
 	}
 	if err == nil {
-		_, err = c.node.SetAcceptance(v.Context(), in)
+		_, err = c.node.SetAcceptance(v.Context(), request)
 	}
 	if err != nil {
 		return c.showPartners(v, v.PostForm, err)

@@ -139,7 +139,7 @@ func (h *auditHandlers) pastPage(v *visit) error {
 	if atMs, _, err := client.ParseLocalTime(moment[1].Value); err == nil && moment[1].Value != "" {
 		moment[1].Value = time.UnixMilli(atMs).Format(inputTimeLayout)
 	}
-	form := emptyForm()
+	form := newAskForm()
 	if subject := h.subjectFromURL(v.URL.Query()); subject != nil {
 		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
 	}
@@ -151,7 +151,7 @@ func (h *auditHandlers) startPastCheck(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	form, momentFields := readForm(v.PostForm), momentForm(v.PostForm)
+	form, momentFields := parseAskForm(v.PostForm), momentForm(v.PostForm)
 	if v.PostForm.Has("more") {
 		for range min(extraRows, risk.MaxSubjects-len(form.Subjects)) {
 			form.Subjects = append(form.Subjects, subjectRow{Kind: risk.KindAccount.String()})

@@ -17,70 +17,70 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// paymentView is the page about a payment that was checked. It has the payment, the answer with its
-// reasons, the outcomes, and the facts to tell a customer who calls about the payment.
+// paymentView is the page of a checked payment. It shows the answer and its reasons, the outcomes,
+// and what staff may tell a customer who calls.
 type paymentView struct {
 	ID, Transaction string
 	AtMS            int64
 	Money           string
 	Channel         string
 	Verdict         verdict
-	OpposingReasons []reasonRow // the reasons against the payment
+	OpposingReasons []reasonRow // the reasons to stop the payment
 	Parties         []party
-	Payment         []field // other known fields, such as the phase and the country
+	Payment         []field // further details, such as the phase and the country
 	Program, Node   string
 	Answer          *answerView
 	Facts           []factsView
-	CallerInfo      *callerInfo // facts to tell a caller; nil if the payment was not stopped
-	Hold            string      // page to request a hold; empty if this person cannot
+	CallerInfo      *callerInfo // nil if the payment was not stopped
+	Hold            string      // URL to request a hold; empty if the user may not
 	Events          []timelineEvent
 	Results         []string
 	Note            string
 	Fault           *errorView
-	Identified      bool   // the payer was identified just now
-	Refusals        string // how payments ended that were refused for the same reason; empty if unknown
+	Identified      bool   // an identity check was just recorded
+	Refusals        string // outcomes of similar refusals; empty if unknown
 }
 
-// party is a subject of the payment, such as the payer's phone, with its number of listings.
+// party is a subject of the payment, such as the payer's phone.
 type party struct {
 	Name, Listed string
-	Number       string // the identifier, while the console remembers it
-	Page, Report string // pages about the subject and to report it, or empty
+	Number       string // the raw identifier, if still in memory
+	Page, Report string // URLs to view and to report the subject, or empty
 }
 
-// callerInfo has the facts that an employee may tell a person whose payment was stopped.
+// callerInfo is what staff may tell a customer whose payment was stopped.
 type callerInfo struct {
 	Forbidden bool // the law forbids any explanation
 	Text      string
 	Exit      *apiv1.AnswerExit
-	Objects   bool // the person can object to a listing
+	Objects   bool // the customer can object to a listing
 }
 
-// reasonRow is a reason of the answer: a listing or a rule. Rules that are not stricter than the
-// listings share one row.
+// reasonRow is one reason for the answer: a listing or a rule. Rules that are no stricter than the
+// listings share a single row.
 type reasonRow struct {
 	Advice      string
-	SharedRules int // number of rules that share this row; otherwise zero
+	SharedRules int // number of rules in a shared row; otherwise zero
 	Text        string
 	Type        string // the risk type of a listing
-	Note        string // text of the listing
+	Note        string // the listing's note
 	By          string
 	AtMS        int64
 	EndsMS      int64
-	Page        string // address of the listing or rule set
+	Page        string // URL of the listing or rule set
 	Name        string // id of the listing or rules
 }
 
 func (c *Console) showDecision(v *visit, note string, formErr error) error {
-	d, err := c.decisionFromURL(v)
+	decision, err := c.decisionFromURL(v)
 	if err != nil {
 		return err
 	}
-	p, answer := d.Payment, d.Answer
+	p, answer := decision.Payment, decision.Answer
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: d.Id, Transaction: p.GetTransactionId(), AtMS: d.AtMs, Channel: p.GetChannel(), Program: askingProgram(d), Node: d.Node, Note: note, Fault: v.explainError(formErr),
+	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Fault: v.explainError(formErr),
 		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, Identified: v.URL.Query().Has("identified")}
 	if p.GetAmount() != 0 {
 		page.Money = v.money(p.Amount, p.Currency)
@@ -92,45 +92,45 @@ func (c *Console) showDecision(v *visit, note string, formErr error) error {
 		}
 	}
 	var names []string
-	for _, s := range d.Subjects {
+	for _, s := range decision.Subjects {
 		names = append(names, v.subjectLabel(s.Role, s.Kind))
 	}
-	for _, f := range d.Facts {
+	for _, f := range decision.Facts {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
 	page.Answer = c.newAnswerView(v, answer, names)
-	page.Answer.Device = slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
-	page.Answer.AtPlace = !page.Answer.Device && d.Payment.GetTransactionId() != "" && d.Payment.GetAmount() > 0 && d.Payment.GetCurrency() != "" &&
-		slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
+	page.Answer.Device = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
+	page.Answer.AtPlace = !page.Answer.Device && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
+		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})
 	reporterNames, err := c.loadNames(v)
 	if err != nil {
 		return err
 	}
-	page.Parties, page.OpposingReasons = c.partiesOf(v, d, names), v.reasonRows(page.Answer, reporterNames)
+	page.Parties, page.OpposingReasons = c.paymentParties(v, decision, names), v.reasonRows(page.Answer, reporterNames)
 	if page.Transaction != "" && c.role == roleMember && c.canWrite() {
-		page.Hold = pageURL("holds/ask", holdRequestValues(d))
+		page.Hold = pageURL("holds/ask", holdRequestValues(decision))
 	}
-	page.Verdict, page.CallerInfo = v.verdictSentence(d, page.Answer), c.callerInfoOf(v, d, page.Answer)
+	page.Verdict, page.CallerInfo = v.verdictSentence(decision, page.Answer), c.newCallerInfo(v, decision, page.Answer)
 	relatedDecisions, err := c.decisionsWithTransactionID(v.Context(), page.Transaction)
 	if err != nil {
 		return err
 	}
-	page.Events = v.eventsOf(d, relatedDecisions)
-	page.Refusals = v.similarRefusals(d.Id)
+	page.Events = v.paymentTimeline(decision, relatedDecisions)
+	page.Refusals = v.similarRefusals(decision.Id)
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
 	}
-	return v.show(status, "decision.html", "Why a payment got its answer", "decisions/"+d.Id, page)
+	return v.show(status, "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
 }
 
-// partiesOf returns the subjects of the payment, each with its number of listings.
-func (c *Console) partiesOf(v *visit, d *apiv1.Decision, names []string) (list []party) {
-	for i, s := range d.Subjects {
+// paymentParties returns the payment's subjects, each with its number of listings.
+func (c *Console) paymentParties(v *visit, decision *apiv1.Decision, names []string) (parties []party) {
+	for i, s := range decision.Subjects {
 		listings := 0
-		for _, r := range d.Answer.GetReasons() {
+		for _, r := range decision.Answer.GetReasons() {
 			if r.Listing != "" && int(r.Subject) == i {
 				listings++
 			}
@@ -145,19 +145,19 @@ func (c *Console) partiesOf(v *visit, d *apiv1.Decision, names []string) (list [
 		if listings > 0 {
 			row.Listed = fmt.Sprintf(v.either("listings: %d", "名单记录 %d 条"), listings)
 		}
-		list = append(list, row)
+		parties = append(parties, row)
 	}
-	return list
+	return parties
 }
 
-// holdRequestValues returns the values for a hold request about the payment.
-func holdRequestValues(d *apiv1.Decision) url.Values {
-	form := url.Values{"order": {d.Payment.GetTransactionId()}}
-	if p := d.Payment; p.GetAmount() != 0 {
+// holdRequestValues returns form values that prefill a hold request for the payment.
+func holdRequestValues(decision *apiv1.Decision) url.Values {
+	form := url.Values{"order": {decision.Payment.GetTransactionId()}}
+	if p := decision.Payment; p.GetAmount() != 0 {
 		form.Set("amount", figures.Money(p.Amount, p.Currency))
 		form.Set("currency", p.Currency)
 	}
-	for _, r := range d.Answer.GetReasons() {
+	for _, r := range decision.Answer.GetReasons() {
 		if r.Listing != "" && r.Code != 0 {
 			form.Set("code", strconv.Itoa(int(r.Code)))
 			break
@@ -166,8 +166,8 @@ func holdRequestValues(d *apiv1.Decision) url.Values {
 	return form
 }
 
-// reasonRows returns a row for each listing, and for each rule that is stricter than all listings.
-// All other rules add nothing to the listings, so they share the last row.
+// reasonRows returns a row for each listing and for each rule that is stricter than every listing.
+// The remaining rules do not affect the advice, so they share the last row.
 func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonRow) {
 	strictest := risk.Advice(0)
 	for _, r := range a.Reasons {
@@ -176,7 +176,7 @@ func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonR
 			continue
 		}
 		strictest = max(strictest, advice)
-		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.About, r.Listing), Type: r.Type, Note: r.Text, AtMS: millisOf(r.ReportedAt), EndsMS: millisOf(r.ExpiresAt), Name: r.Listing}
+		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.About, r.Listing), Type: r.Type, Note: r.Text, AtMS: parseMillis(r.ReportedAt), EndsMS: parseMillis(r.ExpiresAt), Name: r.Listing}
 		if row.By = r.Reporter; r.Reporter != "" {
 			row.By = reporterNames.displayName(r.Reporter)
 		}
@@ -201,16 +201,16 @@ func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonR
 	return rows
 }
 
-func millisOf(text string) int64 {
-	at, err := time.Parse(time.RFC3339, text)
+func parseMillis(text string) int64 {
+	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
 		return 0
 	}
-	return at.UnixMilli()
+	return t.UnixMilli()
 }
 
-// subjectInSentence returns the name of a subject for the middle of a sentence, such as "the
-// merchant" or "the payer's phone".
+// subjectInSentence returns a subject's name for use within a sentence, such as "the merchant" or
+// "the payer's phone".
 func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	switch {
 	case l.chinese:
@@ -221,38 +221,37 @@ func (l locale) subjectInSentence(s *apiv1.Subject) string {
 	return "the " + l.word(s.Role) + "'s " + l.word(s.Kind)
 }
 
-// verdictSentence returns the answer in one sentence. It is about the strictest reason, and prefers
-// a listing to a rule that is as strict.
-func (l locale) verdictSentence(d *apiv1.Decision, a *answerView) verdict {
-	out := l.mainReasonSentence(d, a)
-	out.Why = strings.TrimSpace(out.Why + " " + a.Money)
-	return out
+// verdictSentence summarizes the answer by its main reason, and adds any advice on settlement.
+func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict {
+	result := l.mainReasonSentence(decision, a)
+	result.Why = strings.TrimSpace(result.Why + " " + a.Money)
+	return result
 }
 
-// mainReasonSentence describes the strictest reason. If the advice is for the payer although there is a
-// stricter one for the payee's money, it describes the reason for the payer.
-func (l locale) mainReasonSentence(d *apiv1.Decision, a *answerView) verdict {
-	out := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
+// mainReasonSentence describes the strictest reason. On a tie, a listing wins over a rule. If the
+// advice concerns the payer, stricter reasons about the payee's money are ignored.
+func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
+	result := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
 	if len(a.Reasons) == 0 {
-		return out
+		return result
 	}
 	reasons := a.Reasons
 	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() {
-		if same := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool { return r.Advice != a.Advice }); len(same) > 0 {
-			reasons = same
+		if matching := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool { return r.Advice != a.Advice }); len(matching) > 0 {
+			reasons = matching
 		}
 	}
 	mainReason := slices.MaxFunc(reasons, func(x, y reasonView) int {
-		first, _ := risk.ParseAdvice(x.Advice)
-		second, _ := risk.ParseAdvice(y.Advice)
-		if order := cmp.Compare(first, second); order != 0 {
+		adviceX, _ := risk.ParseAdvice(x.Advice)
+		adviceY, _ := risk.ParseAdvice(y.Advice)
+		if order := cmp.Compare(adviceX, adviceY); order != 0 {
 			return order
 		}
 		return cmp.Compare(len(x.Listing), len(y.Listing))
 	})
-	out.Text = mainReason.Text
-	if mainReason.Listing == "" || mainReason.Subject == nil || int(*mainReason.Subject) >= len(d.Subjects) {
-		return out
+	result.Text = mainReason.Text
+	if mainReason.Listing == "" || mainReason.Subject == nil || int(*mainReason.Subject) >= len(decision.Subjects) {
+		return result
 	}
 	var reporters, types []string
 	for _, r := range a.Reasons {
@@ -266,14 +265,14 @@ func (l locale) mainReasonSentence(d *apiv1.Decision, a *answerView) verdict {
 			types = append(types, r.Type)
 		}
 	}
-	subjectName := l.subjectInSentence(d.Subjects[*mainReason.Subject])
-	out.Text = l.reportersText(len(reporters), subjectName, types)
+	subjectName := l.subjectInSentence(decision.Subjects[*mainReason.Subject])
+	result.Text = l.reportersText(len(reporters), subjectName, types)
 	for _, w := range a.Weights {
 		if w.Subject == *mainReason.Subject {
-			out.Why = l.weightText(&w.AnswerWeight)
+			result.Why = l.weightText(&w.AnswerWeight)
 		}
 	}
-	return out
+	return result
 }
 
 // reportersText returns a text such as "2 institutions have reported the merchant: Gambling,
@@ -295,8 +294,8 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 	return text + "."
 }
 
-// weightText explains which advice the reports about a subject can support at most. One report
-// alone supports only mild advice.
+// weightText explains the strictest advice that the reports about a subject can justify. A single
+// report justifies only mild advice.
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	text := fmt.Sprintf(l.either("%d independent reports are enough for: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.word(w.AtMost))
 	if w.Origins == 1 {
@@ -311,34 +310,33 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	return text
 }
 
-// callerInfoOf returns the facts that an employee may tell the person on the phone. It returns nil
-// if the payment was not stopped.
-func (c *Console) callerInfoOf(v *visit, d *apiv1.Decision, a *answerView) *callerInfo {
-	_, err := client.NoticeOf(d, c.node.Profile().Institution, nil, v.chinese)
+// newCallerInfo returns what staff may tell the customer, or nil if the payment was not stopped.
+func (c *Console) newCallerInfo(v *visit, decision *apiv1.Decision, a *answerView) *callerInfo {
+	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, v.chinese)
 	if errors.Is(err, client.ErrNoNotice) {
 		return &callerInfo{Forbidden: true}
 	}
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	out := &callerInfo{Text: v.either("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), Objects: len(a.Exits) > 0}
-	if !out.Objects {
-		return out
+	info := &callerInfo{Text: v.either("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), Objects: len(a.Exits) > 0}
+	if !info.Objects {
+		return info
 	}
 	exit := a.Exits[0]
-	out.Exit = &exit.EN
+	info.Exit = &exit.EN
 	if v.chinese {
-		out.Exit = &exit.ZH
+		info.Exit = &exit.ZH
 	}
-	out.Text = fmt.Sprintf(v.either("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
-		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), out.Exit.Days)
-	return out
+	info.Text = fmt.Sprintf(v.either("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
+		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Exit.Days)
+	return info
 }
 
-// eventsOf returns the answers about the order and its outcomes, the newest first.
-func (l locale) eventsOf(d *apiv1.Decision, others []*apiv1.Decision) (events []timelineEvent) {
+// paymentTimeline returns a timeline of the order's checks and outcomes, newest first.
+func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decision) (events []timelineEvent) {
 	tones := map[string]string{"confirmed_fraud": "bad", "charged_back": "bad", "confirmed_good": "good", "approved": "good"}
-	for _, outcome := range d.Outcomes {
+	for _, outcome := range decision.Outcomes {
 		events = append(events, timelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.word(outcome.Result), Words: outcome.Note})
 	}
 	addAnswer := func(answer *apiv1.Decision, text string) {
@@ -348,24 +346,24 @@ func (l locale) eventsOf(d *apiv1.Decision, others []*apiv1.Decision) (events []
 		}
 		events = append(events, e)
 	}
-	addAnswer(d, l.either("Answer: ", "查询结果："))
-	for _, answer := range others {
-		if answer.Id != d.Id && len(events) < 20 {
+	addAnswer(decision, l.either("Answer: ", "查询结果："))
+	for _, answer := range related {
+		if answer.Id != decision.Id && len(events) < 20 {
 			addAnswer(answer, l.either("The same order again: ", "同一订单再次查询："))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b timelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
-	if len(d.Outcomes) == 0 {
+	if len(decision.Outcomes) == 0 {
 		events = slices.Insert(events, 0, timelineEvent{Tone: "warn", Text: l.translate("No outcome was noted yet.")})
 	}
 	return events
 }
 
-// askingProgram returns the institution whose program has asked, and the program if it has a name
-// of its own.
-func askingProgram(d *apiv1.Decision) string {
-	if d.Program == d.Institution || d.Program == "" {
-		return d.Institution
+// checkOrigin names the institution that made the check, and the client program if its name
+// differs.
+func checkOrigin(decision *apiv1.Decision) string {
+	if decision.Program == decision.Institution || decision.Program == "" {
+		return decision.Institution
 	}
-	return strings.TrimPrefix(d.Institution+" · "+d.Program, " · ")
+	return strings.TrimPrefix(decision.Institution+" · "+decision.Program, " · ")
 }

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A person can take an entry on the page to which it leads, and stays on this page.
+// The user can claim an entry on the page that it links to, and stays on that page.
 func TestEntryCanBeTakenOnPageOfItsSubject(t *testing.T) {
 	node := acquirerNode()
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "new", DueMs: time.Now().Add(time.Hour).UnixMilli()}}
@@ -23,7 +23,7 @@ func TestEntryCanBeTakenOnPageOfItsSubject(t *testing.T) {
 	}
 }
 
-// The inbox counts tasks as the menu does, and the entry with the earliest deadline comes first.
+// The inbox counts tasks as the menu does, and lists the earliest deadline first.
 func TestInboxIsSortedByDeadline(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: "news", What: "complaint_moved", State: "new", Complaint: "5b"})
@@ -36,7 +36,7 @@ func TestInboxIsSortedByDeadline(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?all=no&what=notices"), "/complaints/5b")
 }
 
-// One press takes an entry over, but only from the colleague whom the page has named.
+// One click takes over an entry, but only from the colleague that the page showed.
 func TestEntryOfColleagueCanBeTakenOver(t *testing.T) {
 	node := acquirerNode()
 	node.claimedBy = "Li Wei"
@@ -49,10 +49,10 @@ func TestEntryOfColleagueCanBeTakenOver(t *testing.T) {
 	web.post(409, "inbox/e1", "state", "done", "from", "Li Wei")
 	web.post(200, "inbox/e1", "state", "taken", "from", "Li Wei")
 	if len(node.handledEntries) != 1 || node.handledEntries[0].By != "Chen Jie" {
-		t.Errorf("the node was told %v", node.handledEntries)
+		t.Errorf("got updates %v, want 1 by Chen Jie", node.handledEntries)
 	}
 	node.inbox[0].By = "Chen Jie"
 	if strings.Contains(web.get(200, "inbox?all=no"), "Take it over") {
-		t.Error("a person can take over the own entry")
+		t.Error("page offers to take over the user's own entry")
 	}
 }

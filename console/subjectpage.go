@@ -120,7 +120,7 @@ func (k *knownIdentifiers) lookup(s *apiv1.Subject) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range s.Tokens {
-		if name := k.named[hex.EncodeToString(t.Token)]; name != "" {
+		if name := k.byToken[hex.EncodeToString(t.Token)]; name != "" {
 			return name
 		}
 	}

@@ -128,7 +128,7 @@ func (c *Console) singleEntryRow(v *visit, entry *apiv1.InboxEntry, now time.Tim
 	if entry.State == "taken" {
 		row.Taken, row.Do = cmp.Or(entry.By, l.either("A colleague", "同事")), l.withCount(openButton, 0)
 	}
-	if subject := l.joinWords(c.identifiers.of(entry), l.riskType(entry.Code)); subject != "" {
+	if subject := l.joinWords(c.identifiers.lookupEntry(entry), l.riskType(entry.Code)); subject != "" {
 		row.Text += l.either(": ", "：") + subject
 	}
 	if sender := strings.Trim(entry.Partner+" · "+entry.Order, " ·"); sender != "" {

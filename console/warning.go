@@ -10,27 +10,27 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// warningView is the page of one warning (a message to another institution about orders that look
-// fraudulent), with its answer.
+// warningView is the page of one warning and its answer. A warning notifies another institution,
+// the partner, of orders that look fraudulent.
 type warningView struct {
 	warningRow
-	Waits         string // why the newest message has not reached the partner yet
+	Waits         string // why the latest message is still undelivered
 	Steps         []partnerStep
-	CanMarkAsSeen bool    // the person can tell the sender that somebody looks at it
-	Answer        []field // fields for an answer; empty if there is nothing to answer
-	CanAskForHold bool    // the person can ask the partner to keep the money back
+	CanMarkAsSeen bool    // the user can acknowledge the warning
+	Answer        []field // the answer form; empty if no answer is due
+	CanAskForHold bool    // the user can ask the partner to withhold the money
 	Fault         *errorView
 }
 
-func (c *Console) warningFromURL(v *visit) (found *apiv1.OrderWarning, err error) {
+func (c *Console) warningFromURL(v *visit) (warning *apiv1.OrderWarning, err error) {
 	err = c.node.Warnings(v.Context(), &apiv1.ListWarningsRequest{Id: v.PathValue("id")}, func(w *apiv1.OrderWarning) error {
-		found = w
+		warning = w
 		return nil
 	})
-	if err == nil && found == nil {
+	if err == nil && warning == nil {
 		err = errNoPartnerRecord
 	}
-	return found, err
+	return warning, err
 }
 
 func (c *Console) warningPage(v *visit) error { return c.showWarning(v, url.Values{}, nil) }
@@ -41,7 +41,7 @@ func (c *Console) showWarning(v *visit, values url.Values, formErr error) error 
 		return err
 	}
 	page := &warningView{warningRow: v.warningRow(warning), Waits: v.undeliveredReason(warning), CanAskForHold: c.canWrite() && !warning.Received, Fault: v.explainError(formErr)}
-	if page.Steps, err = c.stepsAbout(v, warning.Id); err != nil {
+	if page.Steps, err = c.partnerSteps(v, warning.Id); err != nil {
 		return err
 	}
 	if page.Ours && c.canWrite() {
@@ -59,28 +59,27 @@ func (c *Console) showWarning(v *visit, values url.Values, formErr error) error 
 
 var errNoResult = newPageError("请选择处理结果", "result: is missing; choose what was done")
 
-// answerWarning sends an answer to the partner. The partner can also be told that somebody looks at
-// the warning. The person has to press a button for that too, because opening the page does not
-// mean that somebody takes care of the warning.
+// answerWarning sends the partner either a final answer or an acknowledgement. Acknowledging takes
+// an explicit click, because opening the page does not mean that anyone is handling the warning.
 func (c *Console) answerWarning(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	in := &apiv1.AnswerWarningRequest{Id: v.PathValue("id"), Answer: partner.Seen}
+	request := &apiv1.AnswerWarningRequest{Id: v.PathValue("id"), Answer: partner.Seen}
 	if v.PostForm.Get("act") != partner.Seen {
-		in.Answer, in.Words = partner.Done, strings.TrimSpace(v.PostForm.Get("words"))
-		if chosen := v.PostForm.Get("result"); chosen == partner.NotConfirmed {
-			in.Answer = chosen
+		request.Answer, request.Words = partner.Done, strings.TrimSpace(v.PostForm.Get("words"))
+		if selected := v.PostForm.Get("result"); selected == partner.NotConfirmed {
+			request.Answer = selected
 		} else {
-			result, err := strconv.ParseUint(chosen, 10, 16)
+			result, err := strconv.ParseUint(selected, 10, 16)
 			if err != nil {
 				return c.showWarning(v, v.PostForm, errNoResult)
 			}
-			in.Result = uint32(result)
+			request.Result = uint32(result)
 		}
 	}
-	if _, err := c.node.AnswerWarning(v.Context(), in); err != nil {
+	if _, err := c.node.AnswerWarning(v.Context(), request); err != nil {
 		return c.showWarning(v, v.PostForm, err)
 	}
-	return v.redirect("warnings/" + url.PathEscape(in.Id))
+	return v.redirect("warnings/" + url.PathEscape(request.Id))
 }

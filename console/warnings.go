@@ -13,12 +13,12 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// warningRow is a warning, with its texts for the page. A warning tells another institution about
-// orders that look fraudulent.
+// warningRow is a warning with its display texts. A warning notifies another institution of orders
+// that look fraudulent.
 type warningRow struct {
 	*apiv1.OrderWarning
-	StateText, Type, DirectionText, Result string // state, risk type, direction and result in words
-	Ours                                   bool   // this institution has to answer it
+	StateText, Type, DirectionText, Result string
+	Ours                                   bool // this institution must answer it
 }
 
 func (l locale) warningRow(w *apiv1.OrderWarning) warningRow {
@@ -29,31 +29,31 @@ func (l locale) warningRow(w *apiv1.OrderWarning) warningRow {
 type warningsView struct {
 	Filter          []field
 	Rows            []warningRow
-	Waiting         int  // number of warnings that this institution has to answer
-	Partly          bool // there are more warnings than were read
-	CanSendWarnings bool // the person is allowed to send warnings
+	Waiting         int  // number of warnings awaiting our answer
+	Partly          bool // the list is truncated
+	CanSendWarnings bool
 	Sheet           string
 	Fault           *errorView
-	// Filtered is set if the address names a filter.
+	// Filtered is set if the URL contains a filter.
 	Filtered bool
 	pager
 }
 
-// warnings returns the warnings that match the filter. Warnings that this institution has to answer
-// come first. Within each part, the last changed warning is the first.
-func (c *Console) warnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool, err error) {
+// findWarnings returns the warnings that match the filter. Warnings awaiting this institution's
+// answer come first, and each group is sorted by most recent change.
+func (c *Console) findWarnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool, err error) {
 	query := v.URL.Query()
 	if err := v.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
 	request := &apiv1.ListWarningsRequest{States: allowedStates(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
-	order, open := strings.TrimSpace(query.Get("order")), query.Get("state") == ""
-	if order != "" && open {
-		request.States, open = nil, false
+	order, openOnly := strings.TrimSpace(query.Get("order")), query.Get("state") == ""
+	if order != "" && openOnly {
+		request.States, openOnly = nil, false
 	}
 	err = c.node.Warnings(v.Context(), request, func(warning *apiv1.OrderWarning) error {
 		switch {
-		case order != "" && !slices.Contains(warning.Orders, order), open && warning.EndedAtMs != 0:
+		case order != "" && !slices.Contains(warning.Orders, order), openOnly && warning.EndedAtMs != 0:
 			return nil
 		case len(list) == maxReadHolds:
 			return errLimitReached
@@ -66,10 +66,10 @@ func (c *Console) warnings(v *visit) (list []*apiv1.OrderWarning, isPartial bool
 		isPartial, err = true, nil
 	}
 	slices.SortStableFunc(list, func(a, b *apiv1.OrderWarning) int {
-		switch ours := fields.WaitsForAnswer(a); {
-		case ours == fields.WaitsForAnswer(b):
+		switch needsAnswer := fields.WaitsForAnswer(a); {
+		case needsAnswer == fields.WaitsForAnswer(b):
 			return cmp.Compare(b.Cursor, a.Cursor)
-		case ours:
+		case needsAnswer:
 			return -1
 		}
 		return 1
@@ -84,7 +84,7 @@ func (c *Console) warningsPage(v *visit) error {
 		return err
 	}
 	var list []*apiv1.OrderWarning
-	if list, page.Partly, err = c.warnings(v); err == nil {
+	if list, page.Partly, err = c.findWarnings(v); err == nil {
 		page.pager, err = v.newPager("warnings", len(list), rowsPerPage)
 	}
 	status := http.StatusOK
@@ -103,7 +103,7 @@ func (c *Console) warningsPage(v *visit) error {
 }
 
 func (c *Console) warningsCSV(v *visit) error {
-	list, _, err := c.warnings(v)
+	list, _, err := c.findWarnings(v)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (c *Console) showSendWarning(v *visit, values url.Values, formErr error) er
 	if err != nil {
 		return err
 	}
-	page := &sendWarningView{Orders: values.Get("orders"), Fault: v.explainError(formErr), Fields: formOf(v.locale, fields.WarningRequestForm, values, partners)}
+	page := &sendWarningView{Orders: values.Get("orders"), Fault: v.explainError(formErr), Fields: partnerFormFields(v.locale, fields.WarningRequestForm, values, partners)}
 	status := http.StatusOK
 	if formErr != nil {
 		status = httpStatus(formErr)
