@@ -20,8 +20,8 @@ type Span struct {
 }
 
 // Back reads a span of the ledger from newest to oldest, and returns a line for each leaf that
-// matches the filter. It stops after limit lines or maxLeaves leaves. rest is the unread part of
-// the span.
+// matches the filter. It stops after limit lines or maxLeaves leaves. The result rest is the unread
+// part of the span.
 func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
 	end := rest.Until - min(rest.Until, uint64(maxLeaves))
@@ -84,9 +84,9 @@ func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter F
 	return lines, nil
 }
 
-// SizeAt returns the size of the ledger at a time, using a binary search over about twenty leaves.
-// Leaf times come from the leader's clock, so the result can be off by a few seconds' worth of
-// leaves.
+// SizeAt returns the size of the ledger at a time, using a binary search that reads about twenty
+// leaves. Leaf times come from the leader's clock, so the result can be off by a few seconds' worth
+// of leaves.
 func (l *Log) SizeAt(ctx context.Context, signed *Signed, at time.Time) (uint64, error) {
 	var readErr error
 	isLater := func(index uint64) bool {

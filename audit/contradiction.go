@@ -167,7 +167,7 @@ func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) er
 }
 
 // findContradictions compares the newest checkpoint of each node with the verified ledger. It skips
-// nodes that were already unreachable according to reports.
+// the nodes that the given reports show as unreachable.
 func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports []NodeReport) ([]Alarm, error) {
 	allNodes, err := r.store.Nodes()
 	if err != nil {

@@ -25,13 +25,13 @@ import (
 // complete, so a reader must trust whoever created the Exchange.
 type Exchange struct {
 	Network  string    `json:"network"`
-	Size     uint64    `json:"ledger_size"` // size of the ledger that the nodes were taken from
+	Size     uint64    `json:"ledger_size"` // ledger size when the list of nodes was read
 	AtMs     int64     `json:"read_at_ms"`
 	Readings []Reading `json:"nodes"`
 }
 
-// Reading contains the messages of one node, or the error from reading them. A node may be read
-// twice.
+// Reading contains the messages of one node, or the error from reading them. A node that was read
+// twice has two Readings.
 type Reading struct {
 	Node        string               `json:"node"`
 	Institution string               `json:"institution"` // empty if the address is not in the ledger
@@ -39,9 +39,9 @@ type Reading struct {
 	Messages    []*apiv1.KeptMessage `json:"messages"`
 }
 
-// Ask reads messages from the node at an address and calls visit for each. about is the id of a
+// Ask reads messages from the node at an address and calls visit for each. threadID is the id of a
 // hold or warning, or "" for all messages.
-type Ask func(ctx context.Context, address, threadID string, group func(*apiv1.KeptMessage)) error
+type Ask func(ctx context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error
 
 // AskAs returns an Ask that uses the credentials of a profile. It treats an unknown hold or warning
 // as having no messages.

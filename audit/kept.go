@@ -26,8 +26,8 @@ import (
 //	signers     the nodes registered in the ledger, for `audit messages`
 //	lock        locked while an audit uses the directory
 //
-// A kept replica is compared with its seal when it is opened. Before new leaves are applied, it is
-// compared with the ledger.
+// Opening a kept replica compares its state with the seal. The replica is also compared with the
+// ledger before new leaves are applied.
 const (
 	keptState         = "state"
 	keptSeal          = "seal"

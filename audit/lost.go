@@ -81,8 +81,8 @@ func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error)
 	return lost, lost.finish(ctx, r.log.Bodies)
 }
 
-// findLostInStore finds the lost listings in a replayed state. The caller then passes the later leaves to readLeaves,
-// and calls finish.
+// findLostInStore finds the lost listings in a replica's store. The caller then passes the later
+// leaves to readLeaves, and calls finish.
 func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListings, error) {
 	lost := &lostListings{all: map[risk.ListingID]*lostEntry{}, marks: map[risk.Mark][]*lostEntry{}, sources: map[source]bool{},
 		tokens: map[risk.Token][]*lostEntry{}, unidentified: map[subjectKind]int{}}

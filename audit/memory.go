@@ -53,7 +53,8 @@ type savedSighting struct {
 // index.
 const ownCommandBytes = len(risk.Hash{}) + 8
 
-// saveState does nothing unless the monitor has a persistent directory.
+// saveState writes the monitor's state to disk. It does nothing unless the monitor has a persistent
+// directory.
 func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil

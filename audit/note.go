@@ -65,8 +65,8 @@ type complaintDecrypter struct {
 	conn    io.Closer
 }
 
-// read returns the complaint texts in a command. sealed is true if some of them could not be
-// decrypted.
+// read returns the complaint texts in a command. The result sealed is true if some of them could
+// not be decrypted.
 func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
 	var summaries []string
 	for i, body := range bodies {

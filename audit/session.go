@@ -44,7 +44,8 @@ func Open(profile *client.Profile) (*Session, error) {
 }
 
 // memoryLimit is the default for GOMEMLIMIT in an audit. An audit needs at most 400 MB, whatever
-// the size of the ledger. Without a limit, garbage would make the process larger.
+// the size of the ledger. Without a limit, uncollected garbage would grow the process well beyond
+// that.
 const memoryLimit = 640 << 20
 
 // LimitMemory sets the runtime's soft memory limit. Call it before verifying a ledger.

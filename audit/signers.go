@@ -121,7 +121,7 @@ func (s *Signers) save(dir string) error {
 	return durable.ReplaceFile(filepath.Join(dir, keptSigners), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...))
 }
 
-// visit processes a leaf if it is the next one, and ignores it otherwise.
+// visit records the node that a leaf adds or removes. It ignores the leaf unless index is s.Size.
 func (s *Signers) visit(index uint64, raw []byte) {
 	if index != s.Size {
 		return

@@ -68,8 +68,8 @@ const (
 	minErrorText = 40
 )
 
-// record notes the result of a call. If the call failed, record returns err wrapped in a
-// loggedError.
+// record tracks the result of a call. It returns a failure wrapped in a loggedError, unless the
+// transport was shut down or does not support pipelining.
 func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, address raft.ServerAddress, err error) error {
 	if err == nil {
 		f.recordSuccess(log, faultKey{string(id), anyCall}, address)

@@ -88,8 +88,8 @@ func (t *transport) waitUntilReachable(id raft.ServerID, term uint64) error {
 	}
 }
 
-// canSendTo reports whether this server is the leader in term and the server id is still a member
-// of the cluster.
+// canSendTo reports whether this server is the leader in term and the target server is still a
+// member of the cluster.
 func (t *transport) canSendTo(id raft.ServerID, term uint64) bool {
 	r := t.replica.Load()
 	return r != nil && r.leadsIn() == term && slices.ContainsFunc(t.known(), func(s Server) bool { return s.ID == string(id) })

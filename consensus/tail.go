@@ -116,8 +116,8 @@ func (r *frameReader) skip(n int64) error {
 }
 
 // clearAfter zeroes the file from offset end onwards, to remove any frames left by a torn write.
-// Otherwise a shorter append at the same offset could be followed by stale frames, which raft-wal
-// would read. A stale index would make raft-wal treat the file as full.
+// Otherwise a later, shorter append at that offset could be followed by stale frames, which
+// raft-wal would read. A stale index would make raft-wal treat the file as full.
 func clearAfter(file types.WritableFile, end int64) error {
 	chunk, zeros := make([]byte, 1<<16), make([]byte, 1<<16)
 	hasCleared := false

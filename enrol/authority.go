@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Vouches verifies that ca is the certificate authority of the hub's network, whose name is
-// network. The other nodes would refuse a node with a certificate from any other CA.
+// Vouches verifies that ca is the certificate authority of the hub's network. The network argument
+// is that network's name. The other nodes would refuse a node with a certificate from any other CA.
 func (h *Hub) Vouches(ca *node.Authority, network string) error {
 	if name := ca.Network(); name != network {
 		return fmt.Errorf("ca: is of another network, %q, and the profile is of %q; name the CA certificate and key of %q", name, network, network)

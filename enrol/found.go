@@ -30,8 +30,8 @@ type FoundOptions struct {
 	Node        string // the first node's name
 	// Raft, API and HTTP are the addresses where the node listens and where others reach it.
 	Raft, API, HTTP string
-	// Keys is the number of signing keys for the hub. Threshold of them must sign any command that
-	// affects the whole network.
+	// Keys is the number of signing keys for the hub. Threshold is the number of keys that must
+	// sign a command that affects the whole network.
 	Keys, Threshold int
 	Rules           []byte // the first rule set; nil for none
 	Now             time.Time

@@ -16,7 +16,7 @@ type FactGroup struct {
 	Type     string   // bool, int, string or list(int)
 	Doc      string   // "the subject" stands for each of the subjects
 	Chinese  string   // without the name of the subject
-	Subjects []string // any, roles and kinds; nil for payment facts and constants
+	Subjects []string // such as payee; nil for payment facts and constants
 }
 
 // FactGroups returns the facts and constants of [FactDocs], with the facts grouped across subjects.

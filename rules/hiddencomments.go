@@ -13,8 +13,8 @@ import (
 //
 // Conditions are written in CEL, where a comment runs to the end of the line. If YAML folds a
 // condition into one line, the comment swallows all following lines. Compile must accept this,
-// because the active set has to behave the same on nodes of all versions. CompileNew accepts it
-// only if the same rule occurs in one of the known rule sets.
+// because the active set has to behave the same on nodes of all versions. CompileNew accepts such a
+// rule only if it already occurs in one of the known rule sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set := parse(source)
 	set.sheet.isNew = true
@@ -75,7 +75,8 @@ func (s *sheet) findHidingComment(n *yaml.Node) (offset int, found bool) {
 // commentSpan is the range of a comment in a condition, in runes.
 type commentSpan struct{ from, to int }
 
-// findComments returns the comments in a condition. isOpen reports an unterminated string literal.
+// findComments returns the comments in a condition. The result isOpen is true if a string literal
+// is unterminated.
 func findComments(value []rune) (spans []commentSpan, isOpen bool) {
 	for i := 0; i < len(value); i++ {
 		switch {

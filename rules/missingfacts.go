@@ -14,15 +14,15 @@ import (
 // [Program.Uncounted].
 type RulesWithMissingFacts struct{ rules []ruleWithMissingFacts }
 
-// ruleWithMissingFacts pairs such a rule with the conditions that can still be evaluated.
+// ruleWithMissingFacts pairs a rule with the parts of its condition that can still be evaluated.
 type ruleWithMissingFacts struct {
 	*Rule
 	knownConditions []flagFunc
 }
 
 // FindRulesWithMissingFacts returns the rules of p that read facts which were not collected for an
-// earlier program. earlier describes the facts that were collected. Rules that never stop a payment
-// are omitted.
+// earlier program. The argument earlier describes the facts that were collected. Rules that never
+// stop a payment are omitted.
 func (p *Program) FindRulesWithMissingFacts(earlier *Wants) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {

@@ -20,8 +20,8 @@ const (
 	// tried on at least minPayments.
 	sampleRuns  = 1_000_000
 	minPayments = 400
-	// The slow tests use only one in slowCaseRatio payments. They are the rules that need the cel-go
-	// interpreter, and the payments with a blank field.
+	// Two kinds of evaluation are slow, and so use only one in slowCaseRatio payments: rules that
+	// need the cel-go interpreter, and payments with a blank field.
 	slowCaseRatio = 8
 )
 

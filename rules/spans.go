@@ -121,7 +121,8 @@ func (c *condition) numberComparison(e ast.Expr) (operand ast.Expr, spans []span
 	}
 }
 
-// textSet is a set of strings: either words or, if isComplement is true, all strings except words.
+// textSet is a set of strings. It contains the listed words or, if isComplement is true, all other
+// strings.
 type textSet struct {
 	words        []string
 	isComplement bool

@@ -20,7 +20,7 @@ type spelling struct {
 	standardWords [len(wordFields)]string // documented spelling, or else the given word
 }
 
-// Knows reports whether any rule of p mentions the word u, which another program reported as
+// Knows reports whether any rule of p mentions the word u, which another rule set reported as
 // unknown.
 func (p *Program) Knows(u Unknown) bool {
 	index := slices.IndexFunc(wordFields[:], func(w wordField) bool { return w.name == u.Field })
@@ -99,7 +99,7 @@ func (s *spelling) variants(rule *compiled) (v variants) {
 }
 
 // forEach writes each combination of the words into the payment and calls stop, until stop returns
-// true. It restores the payment and reports whether it was stopped.
+// true. It then restores the payment, and reports whether stop returned true.
 func (v *variants) forEach(pay *risk.Payment, stop func() bool) bool {
 	return v.forEachFrom(0, pay, stop)
 }
@@ -178,7 +178,7 @@ func (p *Program) Missed(f *Facts, d *Decision) *Rule {
 	return nil
 }
 
-// otherConditionsHold reports whether all conditions that are independent of fields are true. If
+// otherConditionsHold reports whether all conditions that do not read the given fields are true. If
 // not, changing those fields cannot make the rule fire.
 func (r *compiled) otherConditionsHold(fields wordSet, f *Facts) bool {
 	return !slices.ContainsFunc(r.whole, func(g guard) bool { return g.reads&fields == 0 && !g.test(f) })

@@ -3,9 +3,9 @@ package rules
 import "github.com/risknet/risknet/risk"
 
 // Uncounted returns the rules that read data which the node did not collect for an earlier program:
-// payment counters, signs of a stolen card, or the products of the payee's acquirer. earlier
-// describes the data that was collected. For payments from that time, these rules read zeros, so
-// their results may be wrong.
+// payment counters, signs of a stolen card, or the products of the payee's acquirer. The argument
+// earlier describes the data that was collected. For payments from that time, these rules read
+// zeros, so their results may be wrong.
 func (p *Program) Uncounted(earlier *Wants) (list []*Rule) {
 	for _, r := range p.rules {
 		if r.readsUncounted(earlier) {

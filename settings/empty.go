@@ -7,8 +7,8 @@ import (
 )
 
 // EachEmptyKey calls visit for each key in the YAML text that has no value, and returns the first
-// error from visit. key is the full name, such as kinds.ip or tiers[2]. written is the spelling of
-// the missing value: "", "null" or "~".
+// error from visit. The arguments of visit are the key's full name, such as kinds.ip or tiers[2],
+// and the spelling of the missing value: "", "null" or "~".
 func EachEmptyKey(text []byte, visit func(key, written string) error) error {
 	root, err := parse(text)
 	if err != nil || root == nil {

@@ -35,9 +35,9 @@ func fill(v reflect.Value, n *yaml.Node, key string) error {
 	return nil
 }
 
-// eachEntry calls visit for each entry of a mapping. keys lists the permitted keys; nil permits
-// all. A null node counts as an empty mapping, because every line of a section may be commented
-// out.
+// eachEntry calls visit for each entry of a mapping. Only the given keys are permitted, or any key
+// if keys is nil. A null node counts as an empty mapping, because every line of a section may be
+// commented out.
 func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, value *yaml.Node) error) error {
 	switch {
 	case isNull(n):

@@ -164,8 +164,9 @@ func mostSerious(list []risk.Standing, now int64) []int {
 	return indexes
 }
 
-// firstDelay returns the index of the listing whose delay of a settlement has started first, or -1. Checks
-// always get this listing. Otherwise its reporter could hide it behind others, and start a new delay.
+// firstDelay returns the index of the listing with the earliest settlement delay, or -1. This
+// listing is always chosen. Otherwise its reporter could hide it behind other listings and start a
+// new delay.
 func firstDelay(list []risk.Standing) int {
 	first := -1
 	for i := range list {

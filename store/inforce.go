@@ -15,7 +15,7 @@ import (
 // more than about 1% of the time.
 type inForce struct {
 	mu           sync.Mutex
-	lastCount    inForceCount  // at is 0 until the first count completes
+	lastCount    inForceCount  // lastCount.at is 0 until a count completes
 	runningCount *inForceCount // the recount in progress, or nil
 	done         chan struct{} // closed when runningCount is complete
 }
@@ -23,7 +23,8 @@ type inForce struct {
 // inForceCount records that n listings are in force at a given time, in Unix milliseconds.
 type inForceCount struct{ at, n int64 }
 
-// recountMillis returns the maximum age of a count, given the number of listings in the state.
+// recountMillis returns the maximum age of a count in milliseconds, given the number of listings in
+// the state.
 func recountMillis(listings uint64) int64 { return int64(listings / 10) }
 
 // inForceChange holds a listing's [risk.InForceUntil] time before and after a change.

@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LatestMeasure returns the last action that an institution reported taking because of a listing,
-// or zero if it reported no action.
+// LatestMeasure returns an institution's latest reported action in response to a listing, or zero
+// if there is none.
 func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...)

@@ -14,8 +14,8 @@ import (
 // record of a payment check. A token is the keyed hash of an identifier, such as a phone number.
 const maxNotesPerToken = 16
 
-// FindPaidTokens finds the tokens that took part in a payment that the node did not advise
-// stopping. It returns their indexes in ascending order.
+// FindPaidTokens finds the tokens that took part in a payment which the node let through. It
+// returns their indexes in ascending order.
 func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes []uint32, err error) {
 	if c := j.counts.Load(); c.FirstNote == c.NextNote {
 		return nil, nil
@@ -76,7 +76,7 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	if at := j.Stats().Oldest; at != 0 {
 		return at, nil
 	}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats lacks it right after opening
+	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats has no time right after opening
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixNote}})
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {

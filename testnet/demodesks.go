@@ -18,8 +18,8 @@ const (
 	// firstHoldAge is the age of the first hold request when the demo is ready. A hold asks an
 	// acquirer not to pay out an order, and lapses after two hours without an answer.
 	firstHoldAge = 80 * time.Minute
-	// trialPayments is large enough for trying out a rule set. Institutions do not disclose small
-	// counts.
+	// trialPayments is the number of payments for trying out a rule set. It must be large, because
+	// institutions do not disclose small counts.
 	trialPayments = 2000
 	// colleague is an employee of the acquirer.
 	colleague = "Li Wei"

@@ -25,8 +25,8 @@ import (
 
 const (
 	pastDays = 56
-	// nightAgo is the age of the burst of nightPayments to one merchant. For a demo at 9:00, it is at
-	// 2:00.
+	// One merchant received a burst of nightPayments payments, nightAgo before the demo. For a demo
+	// at 9:00, the burst is at 2:00.
 	nightAgo      = 7 * time.Hour
 	nightPayments = 400
 	// maxFreshAge is how old a node's data may be and still count as fresh.

@@ -251,7 +251,7 @@ func (sim *simulation) reportMerchant(ctx context.Context) error {
 }
 
 // toggleNode kills or restarts the last node, which the hub and the acquirer do not use. It does
-// nothing with fewer than three nodes, because the rest would have no majority.
+// nothing with fewer than three nodes, because the remaining nodes would have no majority.
 func (sim *simulation) toggleNode(ctx context.Context) error {
 	if sim.Nodes < 3 {
 		return nil

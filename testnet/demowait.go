@@ -50,9 +50,9 @@ func setElectionTimeout(cfg *node.Config, timeout time.Duration) {
 // sentence for the user. An error ends the wait.
 type progressCheck func() (state string, sentence explain.Text, err error)
 
-// await runs work that depends on the network, retrying after temporary errors. work must not write
-// to d.Out, which await uses concurrently. It must not stop a node either, because await would
-// treat that as a crash.
+// await runs work that depends on the network, retrying after temporary errors. The work function
+// must not write to d.Out, which await uses concurrently. It must not stop a node either, because
+// await would treat that as a crash.
 func (d *Demo) await(ctx context.Context, awaited explain.Text, work func(context.Context) error) error {
 	return d.runWithProgress(ctx, awaited, d.net.progress(), func(ctx context.Context) error {
 		for {

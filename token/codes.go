@@ -178,11 +178,11 @@ func (c *Codes) Current(kind risk.Kind, name string) string {
 	if kind == risk.KindWallet {
 		end = ":"
 	}
-	inst, _ := c.find(kind, name+end)
-	if inst.institution == nil || c != nil && c.names[kind][inst.institution.names[0]].isRetired {
+	entry, _ := c.find(kind, name+end)
+	if entry.institution == nil || c != nil && c.names[kind][entry.institution.names[0]].isRetired {
 		return ""
 	}
-	return inst.institution.names[0]
+	return entry.institution.names[0]
 }
 
 // Closed reports whether the directory has been declared complete. If so, new listings must use
@@ -192,8 +192,8 @@ func (c *Codes) Closed() bool { return c != nil && c.isClosed }
 // InUse returns the sorted codes and names for a kind, omitting retired names.
 func (c *Codes) InUse(kind risk.Kind) (names []string) {
 	if c != nil {
-		for name, inst := range c.names[kind] {
-			if !inst.isRetired {
+		for name, entry := range c.names[kind] {
+			if !entry.isRetired {
 				names = append(names, name)
 			}
 		}

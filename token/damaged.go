@@ -31,7 +31,7 @@ func isMasked(value string) bool {
 }
 
 // hasXForDigits reports whether a run of letters x replaces digits. The run must border on a digit
-// or on an end of the value on both sides, so a word such as MAXXXL does not match.
+// or an end of the value on each side, so a word such as MAXXXL does not match.
 func hasXForDigits(value string) bool {
 	for start := 0; start < len(value); start++ {
 		end := start

@@ -125,7 +125,7 @@ func NobodyAsked(s Subject, lookup risk.Asked) Nobody {
 
 // HasNumber reports whether the part of raw after the last slash contains two different digits and
 // is not masked. It is a fast way to rule out most placeholders. The tokens of the few placeholders
-// that pass this test are in [Keyring.NobodyTokens].
+// for which HasNumber is true are in [Keyring.NobodyTokens].
 func HasNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {

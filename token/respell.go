@@ -13,9 +13,9 @@ import (
 // Normalisation reduces them to one normal form, which is then hashed to a token.
 //
 // The normalisers of the first release treat some spellings as different values. They cannot
-// change, because existing listings must still be found. So the functions in this file run first
-// and unify the spelling. As a result, old and new programs compute the same token for a value that
-// is already in normal form.
+// change, because existing listings must still be found. So the functions in this file run before
+// them and unify the spelling. As a result, old and new programs compute the same token for a value
+// that is already in normal form.
 
 // respellings contains the function that unifies the spelling of each kind.
 var respellings = [risk.Kinds]func(raw string) (string, error){

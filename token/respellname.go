@@ -115,10 +115,10 @@ func isHongKongID(number string) bool {
 	}
 	for i := range len(number) {
 		c := number[i]
-		switch digits := i >= len(number)-7; {
-		case isCapital(c) && (!digits || i == len(number)-1 && c == 'A'):
+		switch isDigitPosition := i >= len(number)-7; {
+		case isCapital(c) && (!isDigitPosition || i == len(number)-1 && c == 'A'):
 			sum += int(c-'A'+10) * weight
-		case isDigit(c) && digits:
+		case isDigit(c) && isDigitPosition:
 			sum += int(c-'0') * weight
 		default:
 			return false

@@ -54,8 +54,8 @@ func respellWallet(raw string) (string, error) {
 	return chain + ":" + respelled, nil
 }
 
-// addressNormalisers verify and normalise the addresses of chains for which the basic normaliser,
-// firstForm, does not.
+// addressNormalisers verify and normalise addresses on the chains that the basic normaliser,
+// firstForm, does not fully handle.
 var addressNormalisers = map[string]func(addr string) (string, error){
 	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
@@ -145,7 +145,8 @@ func stellarAddress(addr string) (string, error) {
 }
 
 // The first byte of a TON address specifies whether undeliverable money bounces back to the sender.
-// Every account has both addresses. The bounceable address is the normal form.
+// Every account has a bounceable and a non-bounceable address. The bounceable address is the normal
+// form.
 const (
 	tonBounceable, tonNonBounceable = 0x11, 0x51
 	tonBytes                        = 36

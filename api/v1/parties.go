@@ -64,9 +64,10 @@ func (x *Decision) SamePayment(decisions []*Decision) (same []*Decision) {
 	return same
 }
 
-// Names looks for subject in the payment. named reports that the payment contains it. another
-// reports that the payment instead has a different party of the same kind and role. Both are false
-// if no comparable subject exists. A subject without a role matches any role.
+// Names looks for subject in the payment. The first result reports whether the payment contains the
+// subject. The second reports whether the payment instead has a different party of the same kind
+// and role. Both are false if no comparable subject exists. A subject without a role matches any
+// role.
 func (x *Decision) Names(subject *Subject) (named, another bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {

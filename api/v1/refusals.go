@@ -6,7 +6,7 @@ const (
 	// MinKnownEnds is the minimum number of refused payments with a known outcome for computing a
 	// fraud rate.
 	MinKnownEnds = 20
-	// maxFew is the largest count that an institution reports only as "few".
+	// maxFew is the largest count that an institution hides by reporting it as "few".
 	maxFew = 19
 )
 

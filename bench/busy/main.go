@@ -46,12 +46,12 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	flags := flag.NewFlagSet("busy", flag.ContinueOnError)
 	addresses := flags.Int("addresses", 1_000_000, "number of addresses in the list, at most 16 million")
 	payments := flags.Int("payments", 1_100_000, "number of payments that the busy node has answered")
-	holds := flags.Int("holds", 4_000, "number of its hold requests that wait for the partner")
+	holds := flags.Int("holds", 4_000, "number of hold requests queued for the partner")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	if flags.NArg() != 1 {
-		return errors.New("name one risknet program")
+		return errors.New("specify exactly one risknet binary")
 	}
 	n := &network{program: flags.Arg(0)}
 	if n.dir, err = os.MkdirTemp("", "busy-"); err != nil {

@@ -111,7 +111,7 @@ func (n *network) checksPerSecond(ctx context.Context, load client.Load, duratio
 
 func runComparison(ctx context.Context, o options, otherPath string) error {
 	if _, err := os.Stat(otherPath); err != nil {
-		return fmt.Errorf("against: %w; name a risknet program", err)
+		return fmt.Errorf("against: %w; specify a risknet binary", err)
 	}
 	return compareVersions(ctx, o, otherPath, os.Stdout)
 }

@@ -49,7 +49,7 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 		return err
 	}
 	if flags.NArg() == 0 {
-		return errors.New("name at least one risknet program")
+		return errors.New("specify at least one risknet binary")
 	}
 	dir, err := os.MkdirTemp("", "night-")
 	if err != nil {

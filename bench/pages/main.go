@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	if flags.NArg() != 1 || *dir == "" || *requests < 2 {
-		return errors.New("give --dir and one risknet program, and at least two requests with --times")
+		return errors.New("specify --dir and one risknet binary; --times must be at least 2")
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -67,7 +67,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		Pages []string
 	}
 	if err := json.NewDecoder(output).Decode(&consoleInfo); err != nil {
-		return fmt.Errorf("the console gives no link: %w", err)
+		return fmt.Errorf("the console did not print a link: %w", err)
 	}
 	pages := append(consoleInfo.Pages, searchPrefix+"4200002817202600576", searchPrefix+"13800138000")
 	return measure(consoleInfo.Link, *dir, console.Process.Pid, *requests, append(pages, strings.Fields(*extraPages)...), out)
@@ -87,7 +87,7 @@ func measure(link, dir string, consolePID, requests int, pages []string, out io.
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(table, "page\tfirst, ms\tmedian, ms\tslowest, ms\tCPU a page, ms")
+	fmt.Fprintln(table, "page\tfirst, ms\tmedian, ms\tslowest, ms\tCPU per page, ms")
 	for _, page := range pages {
 		cpuBefore := cpuSeconds(dir, consolePID)
 		durations, err := requestPage(requests, func() (*http.Response, error) {

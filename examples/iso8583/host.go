@@ -94,9 +94,9 @@ func (h *host) decide(p *payment) verdict {
 
 // authorize lets the institution's own systems decide about a payment that risknet lets pass.
 func (h *host) authorize(p *payment, answer ask.Answer) verdict {
-	settlement := answer.Settlement // any advice can come with one
+	settlement := answer.Settlement // can accompany any advice
 	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
-		settlement = answer.Advice // a node of an older version has answered
+		settlement = answer.Advice // older nodes do not set Settlement
 	}
 	if settlement == "" {
 		return h.systems.authorize(p)

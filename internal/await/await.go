@@ -1,7 +1,7 @@
 // Package await lets tests wait for a network, a process or a disk.
 //
-// Its deadlines are very generous, because the machine may be busy. A passing test does not wait
-// any longer because of that.
+// Its deadlines are very generous, because the machine may be busy. Long deadlines do not slow down
+// a passing test.
 package await
 
 import (
@@ -19,8 +19,9 @@ const checkInterval = 10 * time.Millisecond
 
 var errTimeLimit = errors.New("the test has waited for too long")
 
-// Context returns a context for a call that may hang. It expires shortly before the timeout of `go
-// test`, at the latest, so that the test can still report a useful error.
+// Context returns a context for a call that may hang. The context expires after [Patience], or
+// shortly before `go test` times out if that is sooner, so that the test can still report a useful
+// error.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := withTimeLimit(t)
 	t.Cleanup(cancel)

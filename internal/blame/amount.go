@@ -12,12 +12,12 @@ func UnusualAmount(payments, excess int64) bool { return payments >= 10 && exces
 
 var factNames = regexp.MustCompile(`[a-z_]+\.[a-z_0-9]+`)
 
-// IsAmountRule reports whether the rule condition when depends on the amount and reads only data
-// about the payment and the payer. If such a rule stops a payment, the cause is the amount and not
-// the shop or terminal.
-func IsAmountRule(when string) bool {
+// IsAmountRule reports whether a rule's condition depends on the amount and reads only data about
+// the payment and the payer. If such a rule stops a payment, the cause is the amount and not the
+// shop or terminal.
+func IsAmountRule(condition string) bool {
 	readsAmount := false
-	for _, name := range factNames.FindAllString(when, -1) {
+	for _, name := range factNames.FindAllString(condition, -1) {
 		subject, fact, _ := strings.Cut(name, ".")
 		if subject != "payment" && subject != "payer" {
 			return false

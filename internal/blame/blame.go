@@ -98,7 +98,7 @@ func (f *Fraud) reason(isReportedByOthers bool) Reason {
 }
 
 // CaseLife returns how long a case about a place lasts under the policy, in milliseconds. Zero
-// means for ever.
+// means forever.
 func CaseLife(p *risk.Policy) int64 {
 	for _, c := range p.Cases {
 		if c.Code == PlaceCode {

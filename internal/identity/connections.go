@@ -112,16 +112,16 @@ func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 // Close closes the connection and removes it from the registry.
 func (c *trackedConn) Close() error {
 	c.registry.mu.Lock()
-	isFirst := !c.closed
+	isFirstClose := !c.closed
 	c.closed = true
-	if isFirst && c.registered {
+	if isFirstClose && c.registered {
 		delete(c.registry.open, c)
 		if c.inbound {
 			c.registry.removeInbound(c.fingerprint)
 		}
 	}
 	c.registry.mu.Unlock()
-	if isFirst && c.release != nil {
+	if isFirstClose && c.release != nil {
 		c.release()
 	}
 	return c.Conn.Close()

@@ -25,8 +25,8 @@ type Credentials struct {
 
 	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
-	// RefusalError describes the peers with which certificate verification fails in either direction,
-	// or is nil.
+	// RefusalError lists the peers that refuse this node's certificate, or whose certificate this
+	// node refuses. It is nil if there are none.
 	RefusalError atomic.Pointer[error]
 }
 
@@ -82,7 +82,7 @@ func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 }
 
 // ClientTLS returns the TLS configuration for one connection to a node. If expected is not empty,
-// the node's identity must be in it.
+// the node must have one of those identities.
 func (c *Credentials) ClientTLS(conn net.Conn, expected ...Identity) *tls.Config {
 	bundle := c.current.Load()
 	return &tls.Config{

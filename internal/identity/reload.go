@@ -64,8 +64,9 @@ func (c *Credentials) CheckIssuer() error {
 // cover each of these hosts that the current certificate covers.
 func (c *Credentials) SetHosts(hosts []string) { c.hosts.Store(&hosts) }
 
-// lostHosts returns the hosts that the current certificate covers and next does not. A host that
-// neither covers must not block a renewal; [Credentials.CheckHosts] reports it.
+// lostHosts returns the node's hosts that the current certificate covers and the next certificate
+// does not. A host that neither covers must not block a renewal; [Credentials.CheckHosts] reports
+// it.
 func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	hosts := c.hosts.Load()
 	if hosts == nil {

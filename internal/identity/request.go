@@ -38,8 +38,8 @@ const (
 // grants nothing.
 var keyIdentifier = asn1.ObjectIdentifier{2, 5, 29, 14}
 
-// ParseRequest parses a request and verifies its signature. It refuses requests with other
-// extensions, so that nobody approves them unknowingly.
+// ParseRequest parses a request and verifies its signature. It refuses any extension other than
+// keyIdentifier, so that nobody approves them unknowingly.
 func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {

@@ -1,7 +1,7 @@
 // Package quicktests speeds up tests that write a lot of data or start whole nodes.
 //
 // These tests do not depend on a real disk, so their files are kept in memory if the machine has
-// enough.
+// enough free memory.
 package quicktests
 
 import (

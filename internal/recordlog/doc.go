@@ -1,6 +1,7 @@
-// Package recordlog is an append-only log of records on disk. It accepts many thousand records a
-// second without delaying its callers, and finds records by key and by time. It removes the oldest
-// records when they are too old or need too much disk space. A record can contain arbitrary bytes.
+// Package recordlog is an append-only log of records on disk. It accepts many thousands of records
+// a second without delaying its callers, and finds records by key and by time. It removes the
+// oldest records when they are too old or need too much disk space. A record can contain arbitrary
+// bytes.
 //
 // The log does not sync its files. If the process is killed, the records of the last milliseconds are
 // lost. If the machine stops, the records of the last seconds are lost. Reads verify checksums, so a
@@ -13,9 +14,9 @@
 // eighth longer than [Options.Retention]. Reads leave out records that are past their retention. All numbers are
 // little-endian, and all checksums are CRC-32C.
 //
-// NUMBER.records is a segment: a head of 16 bytes, then the records.
+// NUMBER.records is a segment: a header of 16 bytes, then the records.
 //
-//	head     8  "rnrecord"
+//	header   8  "rnrecord"
 //	         4  version of the format: 1
 //	         4  checksum of the 12 bytes before
 //	record   4  checksum of the next 32 bytes; seeded with the record's position
@@ -30,7 +31,7 @@
 //
 // NUMBER.index is the index of a sealed segment and can be rebuilt from the segment.
 //
-//	head     8  "rnrecidx"
+//	header   8  "rnrecidx"
 //	         4  version of the format: 1
 //	         8  size of the segment
 //	        12  numbers of records, entries and blocks

@@ -30,7 +30,7 @@ func newPosition(number uint32, offset int64) Position {
 func (p Position) segment() uint32 { return uint32(p >> 32) }
 func (p Position) offset() int64   { return int64(uint32(p)) }
 
-// seed returns the initial value for the checksum of a record's head.
+// seed returns the initial value for the checksum of a record's header.
 func (p Position) seed() uint32 { return p.segment()*0x9e3779b1 + uint32(p) }
 
 // encodeFrame encodes a record except for its checksums, which depend on its position.
@@ -53,7 +53,7 @@ func setChecksums(frame []byte, p Position) {
 // disk must be verified first.
 func frameBytes(frame []byte) int { return headBytes + int(byteOrder.Uint32(frame[4:])&0xffffff) }
 
-// head is the decoded head of a record.
+// head is the decoded header of a record.
 type head struct {
 	at     int64
 	keys   [2]uint64
@@ -70,7 +70,7 @@ func readHead(b []byte) head {
 	}
 }
 
-// isValidHead reports whether b begins with the undamaged head of a record at this position.
+// isValidHead reports whether b begins with the undamaged header of a record at position p.
 func isValidHead(b []byte, p Position) bool {
 	return b[7] == frameMark && byteOrder.Uint32(b) == crc32.Update(p.seed(), castagnoli, b[4:headBytes])
 }

@@ -16,8 +16,8 @@ type block struct {
 	oldest, newest int64
 }
 
-// index is the in-memory index of one segment. keys and starts are append-only, so a snapshot taken
-// under the log's lock can be read without the lock.
+// index is the in-memory index of one segment. The slices keys and starts are append-only, so a
+// snapshot taken under the log's lock can be read without the lock.
 type index struct {
 	summary
 	keys   []uint64

@@ -175,10 +175,10 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 func (f *indexFile) collect(key uint64, pageIndex int, page entries) (offsets []uint32, err error) {
 	for {
 		for i := range page.len() {
-			switch item := page.key(i); {
-			case item == key:
+			switch entryKey := page.key(i); {
+			case entryKey == key:
 				offsets = append(offsets, page.start(i))
-			case item > key:
+			case entryKey > key:
 				return offsets, nil
 			}
 		}

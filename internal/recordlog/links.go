@@ -20,8 +20,8 @@ type links struct {
 	work         int      // total cost of comparisons and insertions, for tests
 }
 
-// find returns the indexes of key among the inserted entries, and the number of those entries. The
-// caller must scan keys[linkedCount:] itself.
+// find returns the indexes at which key occurs in keys[:linkedCount], the part of keys that is in
+// the table. The caller must scan keys[linkedCount:] itself.
 func (l *links) find(keys []uint64, key uint64) (indexes []uint32, linkedCount int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

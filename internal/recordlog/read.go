@@ -18,8 +18,9 @@ type lookup interface {
 }
 
 // Find calls yield for each record with the key, in reverse order of appending, until yield returns
-// false. data is valid only during the call. Find sees all records appended before it was called.
-// If a file cannot be opened, Find continues with the other files and returns the error at the end.
+// false. The data is valid only until yield returns. Find sees all records appended before it was
+// called. If a file cannot be opened, Find continues with the other files and returns the error at
+// the end.
 func (l *Log) Find(ctx context.Context, key uint64, yield func(p Position, at int64, data []byte) bool) error {
 	return l.FindBetween(ctx, key, math.MinInt64, math.MaxInt64, yield)
 }

@@ -118,8 +118,8 @@ func Open(dir string, o Options) (*Log, error) {
 }
 
 // Append queues a copy of a record and never blocks on the disk. If the queue is full, it returns
-// false and counts the record as lost. at is the record's time in Unix milliseconds and need not
-// increase strictly. A key of 0 means no key.
+// false and counts the record as lost. The argument at is the record's time in Unix milliseconds
+// and need not increase strictly. A key of 0 means no key.
 func (l *Log) Append(at int64, keys [2]uint64, data []byte) bool {
 	return l.queue.add(at, keys, data)
 }

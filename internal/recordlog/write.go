@@ -237,8 +237,8 @@ func (l *Log) freeSpace(n int64) error {
 }
 
 // canRemove reports whether a segment may be removed. While the open segment has no file, the
-// newest sealed segment must stay. Otherwise numbering would restart after a restart, and positions
-// must never decrease.
+// newest sealed segment must stay. Otherwise the next Open would number segments from 1 again, but
+// positions must never decrease.
 func (l *Log) canRemove(s *segment) bool { return l.file != nil || s != l.sealed[len(l.sealed)-1] }
 
 // remove deletes a segment. It deletes the index last, because Open cleans up orphaned indexes.

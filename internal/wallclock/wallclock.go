@@ -15,7 +15,7 @@ import (
 // offset is how far the clock of this process is ahead of the machine's, in nanoseconds.
 var offset atomic.Int64
 
-// Now returns the present time.
+// Now returns the current time.
 func Now() time.Time { return At(time.Now()) }
 
 // At converts a system time, such as a file's modification time, to this clock.

@@ -137,7 +137,7 @@ func recoverBadger(err *error) {
 	}
 }
 
-// findIndex returns the offset and length of a table's index. Only data[tail:] needs to be valid.
+// findIndex returns the offset and length of a table's index. It reads only data[tail:].
 func findIndex(data []byte, tail int) (from, length int, err error) {
 	offset := len(data)
 	for _, part := range []*int{new(int), &length} { // checksum, index

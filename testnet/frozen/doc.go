@@ -16,6 +16,6 @@
 //	killed.tar.gz      the same after SIGKILL, while clients were reporting
 //	backup.gz          a backup of the node
 //
-// Each release is frozen only once, with its own program. The keys in it are safe to publish, because
-// their network exists nowhere else.
+// Each release is frozen only once, with its own program. The recorded keys are safe to publish,
+// because their network exists nowhere else.
 package main

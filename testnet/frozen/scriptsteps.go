@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings sets the keys that a test network would leave at their defaults, so that later versions
-// must accept every key.
+// settings contains the configuration keys that a test network would leave at their defaults, so
+// that later versions must accept every key.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -98,8 +98,8 @@ func (s *releaseScript) configure() {
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
 }
 
-// editYAML reads a YAML file, calls change on its fields, and writes the result to the file to,
-// unless that is empty.
+// editYAML reads a YAML file, calls change on its fields, and writes the result to another path. If
+// that path is empty, it writes nothing.
 func (s *releaseScript) editYAML(from, to string, change func(fields map[string]any)) {
 	if s.err != nil {
 		return

@@ -46,9 +46,9 @@ func surveyProfiles(ctx context.Context, hub, localClient string) ([]Fact, error
 	return survey(ctx, clients[0], clients[1], time.Now())
 }
 
-// survey reads all node state that is readable without knowing an identifier. It reads most of it
-// as the hub. localClient belongs to the node's own institution, and reads alerts, the inbox and
-// similar data. now is the node's time.
+// survey reads all node state that is readable without knowing an identifier. Most of the state is
+// read with the hub's client. localClient belongs to the node's own institution, and reads alerts,
+// the inbox and similar data. now is the node's time.
 func survey(ctx context.Context, hub, localClient *client.Client, now time.Time) ([]Fact, error) {
 	s := &surveyor{ctx: ctx, hub: hub}
 	s.addError(hub.Export(ctx, true, func(l *apiv1.Listing) error { s.addMessage("listing "+l.Id, l); return nil }))

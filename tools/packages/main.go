@@ -58,7 +58,7 @@ func main() {
 }
 
 // run writes the packages into the directory out. For a tag, it also writes checksums and release
-// notes, and out appears only when all files are complete.
+// notes, and the directory appears only when all files are complete.
 func run(ctx context.Context, tag, out string, archs []string) error {
 	source, err := sourceDir()
 	if err != nil {
