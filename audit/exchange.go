@@ -219,7 +219,7 @@ func (e *Exchange) Only(threads []*Correspondence) {
 }
 
 // ErrChanged means that a file is not the unmodified output of [Exchange.Encode].
-var ErrChanged = errors.New("is no file of `risknet audit messages --out`, or was changed or cut since")
+var ErrChanged = errors.New("was not written by `risknet audit messages --out`, or has been changed or truncated")
 
 // Encode returns e as JSON whose last field is the SHA-256 of everything before it. The hash only
 // detects accidental changes. The messages' signatures detect forgery.

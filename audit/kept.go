@@ -60,7 +60,7 @@ func openKept(log *Log, o Options) (r *Replica, err error) {
 	r = &Replica{options: o, log: log, dir: o.Keep}
 	r.lock, err = durable.Lock(o.Keep, 0)
 	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("%s is in use by another audit; wait until it has ended", o.Keep)
+		return nil, fmt.Errorf("%s is in use by another audit; wait for it to finish", o.Keep)
 	}
 	if err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func (r *Replica) resume(ctx context.Context, signed *Signed, size uint64) error
 		return err
 	}
 	if last.State != r.store.Digest() {
-		return &KeptError{r.dir, "has another state than the ledger proves"}
+		return &KeptError{r.dir, "contains a state that does not match the ledger"}
 	}
 	return nil
 }

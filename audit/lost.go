@@ -258,7 +258,7 @@ func (lost *lostListings) addRevisions(revised []*lostEntry, bodies []risk.Body)
 		}
 		body := bodies[l.revision.Item]
 		if body.Commit() != l.commitment {
-			return &BadLeaf{l.revision.Leaf, "the node returns other words than the signed ones"}
+			return &BadLeaf{l.revision.Leaf, "the text that the node returned differs from the signed text"}
 		}
 		if err := lost.addToken(l, body); err != nil {
 			return err

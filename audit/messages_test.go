@@ -239,7 +239,7 @@ func TestFormerNodesAreKnownFromSavedSigners(t *testing.T) {
 			if got := strings.Join(listFaults(c), ", "); got != "returned is wrong" || c.Hold.State != partner.Held {
 				t.Fatalf("got faults %q and hold state %s", got, c.Hold.State)
 			}
-			if text, leftAt := c.Messages[2].Err.Error(), apiv1.Moment(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer has signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
+			if text, leftAt := c.Messages[2].Err.Error(), apiv1.Moment(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
 				t.Errorf("the error of a message from a node that had left is %s; want the time %s", text, leftAt)
 			}
 			if s := KeptSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {

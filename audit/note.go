@@ -46,7 +46,7 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 	}
 	for i := range min(len(bodies), len(command.Items)) {
 		if !bodies[i].Erased() && bodies[i].Commit() != command.Items[i].Commitment {
-			return &BadLeaf{line.Leaf, "the node returns another text than the signed one"}
+			return &BadLeaf{line.Leaf, "the text that the node returned differs from the signed text"}
 		}
 	}
 	if command.Items[index].Op == risk.ItemWords {

@@ -200,7 +200,7 @@ func (s *Signers) Know(e *Exchange) bool {
 // findSigner returns the record of nodeID whose key passes verify. If that node left the network
 // before signedAt, findSigner returns both the record and an error.
 func (s *Signers) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
-	err = fmt.Errorf("the ledger names no node %s", nodeID)
+	err = fmt.Errorf("node %s is not in the ledger", nodeID)
 	for _, n := range s.Nodes {
 		if n.ID != nodeID {
 			continue
@@ -219,7 +219,7 @@ func (s *Signers) findSigner(nodeID string, signedAt int64, verify func(ledger.V
 		}
 	}
 	if signer != nil {
-		err = fmt.Errorf("%s of %s has signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.Moment(signedAt), apiv1.Moment(signer.LeftMs))
+		err = fmt.Errorf("%s of %s signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.Moment(signedAt), apiv1.Moment(signer.LeftMs))
 	}
 	return signer, err
 }
