@@ -55,9 +55,9 @@ type loggedError struct{ error }
 func (f loggedError) Unwrap() error { return f.error }
 
 const (
-	msgUnreachable = "another node cannot be reached: check that it runs, and that its address is right"
+	msgUnreachable = "another node cannot be reached: check that it is running and its address is right"
 	msgUntrusted   = "the certificate of a node was refused: see docs/operations.md#certificates"
-	msgRefused     = "another node refuses messages of this one: correct the cause that the error names"
+	msgRefused     = "another node refuses this node's messages: see the error for the cause"
 )
 
 // These limits keep a log line within 300 bytes, even as JSON. The error is truncated so that the
@@ -157,7 +157,7 @@ func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.Ser
 	}
 	message := "another node can be reached again"
 	if key.kind != anyCall {
-		message = "another node accepts messages of this one again"
+		message = "another node accepts this node's messages again"
 	}
 	log.to.Info(message, "peer", string(address), "after", now.Sub(fault.since).Round(time.Second).String())
 	*fault = callFault{pacing: fault.pacing}

@@ -75,7 +75,7 @@ func TestNodeThatIsDownCausesFewLogLines(t *testing.T) {
 		l.lines(t, 0)
 		l.simulateCalls(time.Hour, func(i int) error { return unreachableErrors[i%len(unreachableErrors)] })
 		lines := l.lines(t, 10)
-		if len(lines) < 3 || !strings.Contains(lines[0], "check that it runs") || strings.Contains(lines[0], `"failures":`) || !strings.Contains(lines[1], `"failures":`) {
+		if len(lines) < 3 || !strings.Contains(lines[0], "check that it is running") || strings.Contains(lines[0], `"failures":`) || !strings.Contains(lines[1], `"failures":`) {
 			t.Errorf("unexpected log:\n%s", strings.Join(lines, "\n"))
 		}
 

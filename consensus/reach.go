@@ -65,7 +65,7 @@ func isHeartbeat(req *raft.AppendEntriesRequest) bool {
 // recheckInterval is how often waitUntilReachable checks whether the entries still need to be sent.
 const recheckInterval = time.Second
 
-var errEntriesNotSent = errors.New("the entries were not sent: this server no longer leads, or the other one was removed")
+var errEntriesNotSent = errors.New("the entries were not sent: this server is no longer the leader, or the target was removed")
 
 // waitUntilReachable waits until the server answers heartbeats.
 func (t *transport) waitUntilReachable(id raft.ServerID, term uint64) error {
