@@ -13,7 +13,7 @@ import (
 // is that network's name. The other nodes would refuse a node with a certificate from any other CA.
 func (h *Hub) Vouches(ca *node.Authority, network string) error {
 	if name := ca.Network(); name != network {
-		return fmt.Errorf("ca: is of another network, %q, and the profile is of %q; name the CA certificate and key of %q", name, network, network)
+		return fmt.Errorf("ca: belongs to another network, %q, but the profile is for %q; specify the CA certificate and key of %q", name, network, network)
 	}
 	config, err := h.Client.Profile().TLS()
 	if err != nil {
@@ -28,7 +28,7 @@ func (h *Hub) Vouches(ca *node.Authority, network string) error {
 		return fmt.Errorf("ca: %w", err)
 	}
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: config.RootCAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
-		return fmt.Errorf("ca: is of another network that is called %q too: the profile's ca file, %s, does not have it; name the CA of this network, or add it to that file if it is this network's new CA", network, h.Client.Profile().CA)
+		return fmt.Errorf("ca: belongs to another network that is also called %q: the profile's ca file, %s, does not contain it; specify the CA of this network, or add it to that file if it is this network's new CA", network, h.Client.Profile().CA)
 	}
 	return nil
 }

@@ -51,18 +51,18 @@ var networkName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
 func (o *FoundOptions) validate() error {
 	switch {
 	case !networkName.MatchString(o.Name):
-		return fmt.Errorf("name: %q is not small letters, digits and hyphens between dots; write for example risk.example", o.Name)
+		return fmt.Errorf("name: %q must be lowercase letters, digits and hyphens, separated by dots, such as risk.example", o.Name)
 	case !networkName.MatchString(o.Institution) || !networkName.MatchString(o.Node):
-		return errors.New("institution, node: must be small letters, digits and hyphens, such as hub and n1")
+		return errors.New("institution, node: must be lowercase letters, digits and hyphens, such as hub and n1")
 	case o.Threshold < 1 || o.Keys < o.Threshold || o.Keys > risk.MaxSigners:
-		return fmt.Errorf("keys: %d with a threshold of %d; give a threshold from 1, and more keys than that, up to %d", o.Keys, o.Threshold, risk.MaxSigners)
+		return fmt.Errorf("keys: %d with a threshold of %d; the threshold must be at least 1, and the number of keys between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
 	}
 	if err := checkAddresses(o.Raft, o.API, o.HTTP); err != nil {
 		return err
 	}
 	err := refuseExisting(o.Dir)
 	if _, occupied := errors.AsType[*occupiedError](err); occupied {
-		return fmt.Errorf("dir: %s exists; name one that does not. If a network was founded there, keep it: it has the keys of the CA and of the hub", o.Dir)
+		return fmt.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the keys of the CA and of the hub", o.Dir)
 	}
 	return err
 }
