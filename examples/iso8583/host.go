@@ -40,7 +40,7 @@ type host struct {
 func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Message) {
 	messageType, err := request.GetMTI()
 	if err != nil || len(messageType) != 4 || (messageType[2]-'0')%2 == 1 {
-		log.Printf("message type %q: is no request, so it has no answer", messageType)
+		log.Printf("message type %q: not a request, so it is not answered", messageType)
 		return
 	}
 	p, err := readPayment(request)
@@ -104,7 +104,7 @@ func (h *host) authorize(p *payment, answer ask.Answer) verdict {
 	// Notify the settlement system before authorizing. In the opposite order, a crash between the
 	// two steps could let the merchant be paid.
 	if err := h.systems.withhold(p, settlement, answer.SettlementUntilMillis); err != nil {
-		log.Printf("%q: the settlement system was not told: %v", p.Reference, err)
+		log.Printf("%q: the settlement system could not be notified: %v", p.Reference, err)
 		return verdict{Code: verifyPayer}
 	}
 	return h.systems.authorize(p)

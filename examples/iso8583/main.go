@@ -59,7 +59,7 @@ func logError(err error) {
 	unpackErr := &messageErrors.UnpackError{}
 	switch {
 	case errors.As(err, &unpackErr):
-		log.Printf("data element %s: a message could not be read, and has no answer; compare it with spec (message.go)", unpackErr.FieldID)
+		log.Printf("data element %s: a message could not be read and was not answered; compare it with spec (message.go)", unpackErr.FieldID)
 	case !errors.Is(err, io.EOF): // EOF means that the peer closed the connection
 		log.Print(err)
 	}
