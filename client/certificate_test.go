@@ -103,7 +103,7 @@ func TestErrorNamesOtherNetwork(t *testing.T) {
 	p, other := &client.Profile{}, &client.Profile{}
 	writeCertificate(t, newAuthority(t, "north", p), "north", time.Now(), p)
 	for network, want := range map[string]string{
-		"south": ` is a node of another network, "south", and this profile is of "north"; correct the address`,
+		"south": ` is a node of another network, "south", but this profile is for "north"; correct the address`,
 		"north": ` is a node of another network that is called "north" too`,
 	} {
 		p.Endpoint = listenForHandshakes(t, serverTLS(t, newAuthority(t, network, other), network))
@@ -214,7 +214,7 @@ func TestRunningProgramUsesNewCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	oldCA.serve(t, listener, newCA.server, nil)
-	if _, err := c.Network(t.Context()); err == nil || !strings.Contains(err.Error(), "take the new ca from the hub") {
+	if _, err := c.Network(t.Context()); err == nil || !strings.Contains(err.Error(), "get the new ca from the hub") {
 		t.Errorf("a node with a certificate of an unknown CA: %v", err)
 	}
 	if err := os.WriteFile(c.Profile().CA, []byte(oldCA.ca+newCA.ca), 0o600); err != nil {

@@ -36,7 +36,7 @@ func TestNodeWithWrongSettingsDoesNotStart(t *testing.T) {
 		"no such port":        {map[string]string{"LISTEN_API": "127.0.0.1:99999"}, "listen.api"},
 		"a client's papers":   {map[string]string{"TLS_CERTIFICATE": hub + "/tls.pem", "TLS_KEY": hub + "/tls.key"}, `is of role "hub"`},
 		"another's papers":    {map[string]string{"TLS_CERTIFICATE": neighbour + "/tls.pem", "TLS_KEY": neighbour + "/tls.key"}, `is of node "n1"`},
-		"a key that is not":   {map[string]string{"TLS_KEY": neighbour + "/tls.key"}, "belong together"},
+		"a key that is not":   {map[string]string{"TLS_KEY": neighbour + "/tls.key"}, "a matching certificate and key"},
 		"no CA":               {map[string]string{"TLS_CA": empty}, "tls.ca"},
 		"no token key":        {map[string]string{"TOKEN_KEYS": empty}, "has no key"},
 		"an empty founding":   {map[string]string{"FOUNDING": empty}, "founding"},

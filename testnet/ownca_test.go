@@ -107,7 +107,7 @@ func TestOwnCAWorksOnlyAtNodeOfItsInstitution(t *testing.T) {
 	n.must(os.WriteFile(ownCA.file("own.pem"), newOpensslCA(t), 0o600))
 	n.eventually("certificates of the old CA are refused", func() bool {
 		_, err := c.Status(n.ctx)
-		return err != nil && strings.Contains(err.Error(), "refuses "+ownCA.file("member.pem")+": it does not know the CA that issued it; name that CA in tls.programs of the node")
+		return err != nil && strings.Contains(err.Error(), "refuses "+ownCA.file("member.pem")+": it does not know the CA that issued it; add that CA to the node's tls.programs")
 	})
 }
 

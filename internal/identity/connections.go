@@ -104,7 +104,7 @@ func (r *connRegistry) checkRevoked(fingerprint Fingerprint) error {
 // checkLimit keeps one caller from using up all connections.
 func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 	if r.limit > 0 && r.inbound[fingerprint] >= r.limit {
-		return fmt.Errorf("certificate: has %d connections open here, as many as one may have; close some, or see limits.connections_each", r.limit)
+		return fmt.Errorf("certificate: has %d connections open here, which is the limit; close some, or see limits.connections_each", r.limit)
 	}
 	return nil
 }

@@ -52,10 +52,10 @@ func (f *Files) Read() (*Bundle, error) {
 	b := &Bundle{CAs: x509.NewCertPool(), versions: f.versions()} // stat first, so that a change during the read is noticed
 	ca, err := os.ReadFile(f.CA)
 	if err != nil {
-		return nil, fmt.Errorf("%sca: %w; name the network's CA certificate", f.Prefix, err)
+		return nil, fmt.Errorf("%sca: %w; specify the network's CA certificate", f.Prefix, err)
 	}
 	if !b.CAs.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("%sca: %s holds no PEM certificate; name the network's CA certificate", f.Prefix, f.CA)
+		return nil, fmt.Errorf("%sca: %s holds no PEM certificate; specify the network's CA certificate", f.Prefix, f.CA)
 	}
 	if b.Certificate, err = f.ReadPair(); err != nil {
 		return nil, err
@@ -86,11 +86,11 @@ func (f *Files) readPrograms(b *Bundle, ca []byte) error {
 func (f *Files) ReadPair() (tls.Certificate, error) {
 	cert, err := os.ReadFile(f.Certificate)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%scertificate: %w; name the certificate, a PEM file", f.Prefix, err)
+		return tls.Certificate{}, fmt.Errorf("%scertificate: %w; specify the certificate's PEM file", f.Prefix, err)
 	}
 	key, err := os.ReadFile(f.Key)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%skey: %w; name the key of the certificate, a PEM file", f.Prefix, err)
+		return tls.Certificate{}, fmt.Errorf("%skey: %w; specify the PEM file with the certificate's key", f.Prefix, err)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
@@ -108,13 +108,13 @@ func (f *Files) diagnoseKeyPair(cert, key []byte) error {
 	if _, err := parseCertificates(cert); isUnsupportedCurve(err) {
 		return fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, errUnsupportedKey)
 	} else if err != nil {
-		return fmt.Errorf("%scertificate: %s holds no whole PEM certificate; name the right file, or copy it again", f.Prefix, f.Certificate)
+		return fmt.Errorf("%scertificate: %s does not contain a complete PEM certificate; specify the right file, or copy it again", f.Prefix, f.Certificate)
 	}
 	switch {
 	case bytes.Contains(key, []byte("ENCRYPTED")): // in the first line, or in a header of older formats
-		return fmt.Errorf("%skey: %s is encrypted, and this program asks for no passphrase; write the key without one: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
+		return fmt.Errorf("%skey: %s is encrypted, but passphrases are not supported; write the key without one: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
 	case !bytes.Contains(key, []byte("PRIVATE KEY-----")):
-		return fmt.Errorf("%skey: %s holds no PEM private key; name the key of %s", f.Prefix, f.Key, f.Certificate)
+		return fmt.Errorf("%skey: %s holds no PEM private key; specify the key of %s", f.Prefix, f.Key, f.Certificate)
 	}
-	return fmt.Errorf("%skey: %s is not the key of the certificate %s; name two files that belong together", f.Prefix, f.Key, f.Certificate)
+	return fmt.Errorf("%skey: %s is not the key of the certificate %s; specify a matching certificate and key", f.Prefix, f.Key, f.Certificate)
 }

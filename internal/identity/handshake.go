@@ -94,10 +94,10 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 			leaf = current.Leaf
 		}
 	}
-	certificateName, remedy := "it", "name that CA in tls.programs of the node"
+	certificateName, remedy := "it", "add that CA to the node's tls.programs"
 	if id, err := FromCertificate(leaf); err == nil {
-		remedy = "certificate and ca are of two networks, or the CA was replaced, so take both from the hub of the network that you mean"
-		certificateName = fmt.Sprintf("that of %s %s of %s", id.Role, id.Name, id.Institution)
+		remedy = "certificate and ca belong to different networks, or the CA was replaced; get both from the hub of your network"
+		certificateName = fmt.Sprintf("the certificate of %s %s of %s", id.Role, id.Name, id.Institution)
 	}
 	if file != "" {
 		certificateName = file
@@ -107,10 +107,10 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 	switch opErr.Err.Error() {
 	case alertBadCertificate.Error():
 		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书已被吊销，或连接数已达上限（limits.connections_each）；如已吊销，请生成新密钥并申请新证书（risknet ca request）",
-			"profile: certificate: %s refuses %s: it was revoked, or has as many connections open there as one certificate may have (limits.connections_each); if it was revoked, have one issued for a new key (risknet ca request)", address, certificateName)
+			"profile: certificate: %s refuses %s: it was revoked, or has reached that node's connection limit (limits.connections_each); if it was revoked, have one issued for a new key (risknet ca request)", address, certificateName)
 	case alertExpired.Error():
 		return bilingual.Errorf("节点 %s 认为配置文件中的证书（%s）目前无效，其有效期为 %s 至 %s：请校准本机或节点的时间",
-			"profile: certificate: %s refuses %s as not valid at this time, and it is valid from %s to %s; set the clock of the machine that is wrong", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
+			"profile: certificate: %s refuses %s as not valid at this time, and it is valid from %s to %s; check the clocks of both machines", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
 	case alertUnknownCA.Error():
 		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书由其他 CA 签发，请向清算机构核实并申请新证书",
 			"profile: certificate: %s refuses %s: it does not know the CA that issued it; %s", address, certificateName, remedy)
@@ -128,11 +128,11 @@ func explainOtherNetwork(ownCert, peerCert *x509.Certificate, address string, er
 		return err
 	case ownIdentity.Network == "":
 		return bilingual.Errorf("该地址不是本网络的节点（%s，网络 %q）：请更正地址，或向该网络的清算机构获取 CA 证书",
-			"profile: %s is a node of network %q, and the CA in the profile's ca has not certified it; correct the address, or take that network's ca from its hub", address, peerIdentity.Network)
+			"profile: %s is a node of network %q, and the CA in the profile's ca has not certified it; correct the address, or get that network's ca from its hub", address, peerIdentity.Network)
 	case peerIdentity.Network == ownIdentity.Network:
 		return bilingual.Errorf("该地址不是本网络的节点（%s，另一网络也叫 %q）：请更正地址；如本网络已更换 CA，请向清算机构获取新的 CA 证书",
-			"profile: %s is a node of another network that is called %q too: the CA in the profile's ca has not certified it; correct the address, or take the new ca from the hub if the network has replaced its CA", address, peerIdentity.Network)
+			"profile: %s is a node of another network that is called %q too: the CA in the profile's ca has not certified it; correct the address, or get the new ca from the hub if the network has replaced its CA", address, peerIdentity.Network)
 	}
 	return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %q，配置文件属于 %q）：请更正地址，或改用对应网络的配置文件（--profile）",
-		"profile: %s is a node of another network, %q, and this profile is of %q; correct the address, or take that network's profile", address, peerIdentity.Network, ownIdentity.Network)
+		"profile: %s is a node of another network, %q, but this profile is for %q; correct the address, or use that network's profile", address, peerIdentity.Network, ownIdentity.Network)
 }

@@ -76,7 +76,7 @@ func parseEd25519PublicKey(name string, der []byte) (ed25519.PublicKey, error) {
 	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(ed25519.PublicKey)
 	if err == nil && !ok || isUnsupportedCurve(err) {
-		return nil, fmt.Errorf("%s holds a key of another kind, and commands are signed with Ed25519 keys alone; make one with: risknet key new", name)
+		return nil, fmt.Errorf("%s holds a key of another kind, but only Ed25519 keys can sign commands; make one with: risknet key new", name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s holds no Ed25519 public key; write one with: openssl pkey -pubout", name)
@@ -87,7 +87,7 @@ func parseEd25519PublicKey(name string, der []byte) (ed25519.PublicKey, error) {
 func readPEMFile(path, kind string) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be read (%w); name a PEM file", path, errors.Unwrap(err))
+		return nil, fmt.Errorf("%s cannot be read (%w); specify a PEM file", path, errors.Unwrap(err))
 	}
 	return decodePEM(path, kind, text)
 }
@@ -95,7 +95,7 @@ func readPEMFile(path, kind string) ([]byte, error) {
 func decodePEM(name, kind string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != kind {
-		return nil, fmt.Errorf("%s holds no PEM block %q; name the right file", name, kind)
+		return nil, fmt.Errorf("%s holds no PEM block %q; specify the right file", name, kind)
 	}
 	return block.Bytes, nil
 }

@@ -23,7 +23,7 @@ type CertificateError struct {
 func (e *CertificateError) Error() string {
 	expiry := e.EndsAt.UTC().Format(time.RFC3339)
 	if e.HasExpired {
-		return fmt.Sprintf("profile: certificate: %s ended at %s, and no node answers it; have the hub issue a new one (risknet ca request) and put it in the place of the old one", e.File, expiry)
+		return fmt.Sprintf("profile: certificate: %s ended at %s, so all nodes refuse it; have the hub issue a new one (risknet ca request) and replace the old one", e.File, expiry)
 	}
 	return fmt.Sprintf("profile: certificate: %s ends at %s; have the hub issue a new one (risknet ca request) before that", e.File, expiry)
 }

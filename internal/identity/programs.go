@@ -38,16 +38,16 @@ type certificateID struct {
 func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w; name the certificate of the CA that certifies your programs, a PEM file, or leave it out", err)
+		return nil, fmt.Errorf("%w; specify the PEM certificate of the CA that certifies your programs, or remove the setting", err)
 	}
 	p := &programCAs{revoked: map[certificateID]bool{}}
 	if p.cas, err = parseCertificates(text); err != nil {
-		return nil, fmt.Errorf("%s holds no whole PEM certificate; name that of the CA that certifies your programs", file)
+		return nil, fmt.Errorf("%s does not contain a complete PEM certificate; specify the certificate of the CA that certifies your programs", file)
 	}
 	for _, ca := range p.cas {
 		switch {
 		case !ca.IsCA:
-			return nil, fmt.Errorf("%s holds the certificate of %s, which is no CA; name the CA that certifies your programs", file, ca.Subject)
+			return nil, fmt.Errorf("%s holds the certificate of %s, which is not a CA; specify the CA that certifies your programs", file, ca.Subject)
 		case slices.ContainsFunc(networkCAs, func(n *x509.Certificate) bool {
 			return bytes.Equal(n.RawSubjectPublicKeyInfo, ca.RawSubjectPublicKeyInfo)
 		}):
@@ -70,7 +70,7 @@ func (p *programCAs) readRevoked(file string, text []byte) error {
 		}
 		signer := slices.IndexFunc(p.cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil })
 		if signer < 0 {
-			return fmt.Errorf("%s holds a revocation list of %s that none of its CAs has signed; put the CA's own there", file, list.Issuer)
+			return fmt.Errorf("%s holds a revocation list of %s that none of its CAs has signed; use a list signed by one of them", file, list.Issuer)
 		}
 		for _, entry := range list.RevokedCertificateEntries {
 			p.revoked[certificateID{FingerprintOf(p.cas[signer]), entry.SerialNumber.String()}] = true

@@ -224,8 +224,8 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 		file []byte
 		want string
 	}{
-		"an empty file":            {nil, "holds no whole PEM certificate"},
-		"a program":                {pemBlock(pemCertificate, program.Leaf.Raw), "which is no CA"},
+		"an empty file":            {nil, "does not contain a complete PEM certificate"},
+		"a program":                {pemBlock(pemCertificate, program.Leaf.Raw), "which is not a CA"},
 		"the network's CA":         {slices.Concat(ca.pem(), testNet.ca.CertificatePEM()), "holds the network's own CA"},
 		"another CA's revocations": {slices.Concat(ca.pem(), newInstitutionCA(t, "acme programs").revocationList()), "that none of its CAs has signed"},
 		"half a revocation list":   {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "revocation list that cannot be read"},

@@ -37,10 +37,10 @@ func (c *Credentials) validateReplacement(b *Bundle) error {
 		return err
 	}
 	if id != c.Identity {
-		return fmt.Errorf("tls.certificate: is of %s, and this node is %s; have one issued for it", id, c.Identity)
+		return fmt.Errorf("tls.certificate: belongs to %s, but this node is %s; have one issued for this node", id, c.Identity)
 	}
 	if hosts := c.lostHosts(leaf); len(hosts) > 0 {
-		return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node: after its next start they would not believe that it is there; have one issued with --host %s",
+		return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node: after its next start they would refuse to connect to it; have one issued with --host %s",
 			strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: b.CAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
@@ -86,7 +86,7 @@ func (c *Credentials) CheckHosts(hosts []string) error {
 	if len(hosts) == 0 {
 		return nil
 	}
-	return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node, so they do not believe that it is there; have one issued with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
+	return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node, so they refuse to connect to it; have one issued with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 }
 
 // Leaf returns the current certificate.

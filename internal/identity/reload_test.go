@@ -77,12 +77,12 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 		"a missing key":            {func(n *network, c *Credentials) error { return os.Remove(c.files.Key) }, "tls.key: "},
 		"an encrypted key":         {func(n *network, c *Credentials) error { return os.WriteFile(c.files.Key, []byte(encryptedKey), 0o600) }, "k.pem is encrypted"},
 		"a key file without a key": {func(n *network, c *Credentials) error { return os.WriteFile(c.files.Key, []byte("x"), 0o600) }, "k.pem holds no PEM private key"},
-		"a truncated certificate":  {func(n *network, c *Credentials) error { return os.Truncate(c.files.Certificate, 200) }, "c.pem holds no whole PEM certificate"},
+		"a truncated certificate":  {func(n *network, c *Credentials) error { return os.Truncate(c.files.Certificate, 200) }, "c.pem does not contain a complete PEM certificate"},
 		"a CA that is not PEM":     {func(n *network, c *Credentials) error { return os.WriteFile(c.files.CA, []byte("x"), 0o600) }, "tls.ca"},
 		"the certificate of another node": {func(n *network, c *Credentials) error {
 			n.renew(c, n.ca, Identity{Network: "net", Institution: "member", Role: RoleNode, Name: "n3"}, time.Now())
 			return nil
-		}, "have one issued for it"},
+		}, "have one issued for this node"},
 		"a certificate of another CA": {func(n *network, c *Credentials) error {
 			n.renew(c, newNetwork(n.t).ca, c.Identity, time.Now())
 			return nil

@@ -44,7 +44,7 @@ func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {
 	case block != nil && strings.HasSuffix(block.Type, pemPrivateKey):
-		return nil, errors.New("holds a private key, which nobody else should have; make another key and send its request alone")
+		return nil, errors.New("holds a private key, which nobody else should have; create a new key and send only its request")
 	case block == nil || block.Type != pemRequest && block.Type != pemRequestOld:
 		return nil, errors.New("holds no PEM certificate request; make one with: risknet ca request")
 	}
@@ -63,7 +63,7 @@ func ParseRequest(text []byte) (*Request, error) {
 	}
 	for _, extension := range csr.Extensions {
 		if !extension.Id.Equal(keyIdentifier) {
-			return nil, fmt.Errorf("asks for the extension %s (such as other names, or to be a CA), which no program's certificate has; make it without", extension.Id)
+			return nil, fmt.Errorf("asks for the extension %s (such as alternative names or CA rights), which is not allowed; create the request without it", extension.Id)
 		}
 	}
 	r := &Request{Name: csr.Subject.CommonName, Key: csr.PublicKey, Fingerprint: sha256.Sum256(csr.RawSubjectPublicKeyInfo)}
@@ -76,7 +76,7 @@ func ParseRequest(text []byte) (*Request, error) {
 
 func singleValue(attribute string, values []string) (string, error) {
 	if len(values) > 1 {
-		return "", fmt.Errorf("names more than one %s: %q; name one", attribute, values)
+		return "", fmt.Errorf("names more than one %s: %q; specify only one", attribute, values)
 	}
 	return strings.Join(values, ""), nil
 }
@@ -85,7 +85,7 @@ func singleValue(attribute string, values []string) (string, error) {
 func LoadKey(path string) (crypto.Signer, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w; name a PEM file with a private key", err)
+		return nil, fmt.Errorf("%w; specify a PEM file with a private key", err)
 	}
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
