@@ -21,7 +21,7 @@ const (
 
 var (
 	// errBadIndex means that the index must be rebuilt.
-	errBadIndex = errors.New("the index is damaged or of another segment")
+	errBadIndex = errors.New("the index is damaged or belongs to another segment")
 	// errTruncatedSegment means that the segment is shorter than its index says.
 	errTruncatedSegment = errors.New("its end is missing")
 )

@@ -234,7 +234,7 @@ func (l *Log) reindex(s *segment) (*index, error) {
 // reportDamage logs an alarm about a damaged segment, once per segment.
 func (l *Log) reportDamage(flags *segmentFlags, number uint32, cause error) {
 	if !flags.damaged.Swap(true) {
-		l.opts.Logger.Error("alarm", "error", fmt.Errorf("%s is damaged: %w; all other records can be read. If the machine has not just lost its power, check the disk", l.path(number, recordsSuffix), cause))
+		l.opts.Logger.Error("alarm", "error", fmt.Errorf("%s is damaged: %w; all other records can be read. If the machine has not just lost power, check the disk", l.path(number, recordsSuffix), cause))
 	}
 }
 
