@@ -40,7 +40,7 @@ func ReadOffset(profileDir string) (time.Duration, error) {
 	}
 	ahead, err := time.ParseDuration(strings.TrimSpace(string(text)))
 	if err != nil || ahead < 0 {
-		return 0, fmt.Errorf("profile: %s must have the time by which the test network is ahead, such as 25h; correct the file, or remove it if this is no test network", path)
+		return 0, fmt.Errorf("profile: %s must contain the test network's clock offset, such as 25h; correct the file, or remove it if this is not a test network", path)
 	}
 	return ahead, nil
 }
