@@ -21,7 +21,7 @@ var misspellings = []struct {
 	{regexp.MustCompile(`^\s*\x60{3}`), "the line marks a code block and is not part of the rule set; delete it"},
 	{regexp.MustCompile(`^ *\t`), "the line begins with a tab; indent it with spaces"},
 	{regexp.MustCompile(`^"(?:[^"]|"")*: (?:[^"]|"")*"\s*$`), "a spreadsheet has put quotes around the line; save the set with a text editor"},
-	{regexp.MustCompile(`^\s*(?:- )?[a-z_]+\s*：`), "the colon is a Chinese one; write : and a space"},
+	{regexp.MustCompile(`^\s*(?:- )?[a-z_]+\s*：`), "the colon is a full-width character; write : and a space"},
 	{regexp.MustCompile(`^\s*(?:- )?[a-z_]+:?\x{a0}`), "the field is followed by a non-breaking space, as in web pages; type an ordinary space"},
 }
 

@@ -31,7 +31,7 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 		"a quote around every line":                  {`"` + strings.ReplaceAll(strings.TrimSpace(replace(`"10,000 yuan or more."`, "Much.")), "\n", "\"\n\"") + `"`, "1:1: not YAML: a spreadsheet has put quotes"},
 		"a tab":                                      {replace("    phase", "\tphase"), "5:1: not YAML: the line begins with a tab; indent it with spaces"},
 		"a code block of a chat":                     {"```yaml\n" + plainSet + "```\n", "1:1: not YAML: the line marks a code block"},
-		"a Chinese colon":                            {replace("name: ", "name："), "1:1: not YAML: the colon is a Chinese one"},
+		"a Chinese colon":                            {replace("name: ", "name："), "1:1: not YAML: the colon is a full-width character"},
 		"a space of a web page":                      {replace("name: ", "name:\u00a0"), "1:1: not YAML: the field is followed by a non-breaking space"},
 		"quotes of an office program":                {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason has quotes that YAML does not know: write " in place of “ and ”`},
 		"quotes of an office program in a condition": {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ has no meaning here; write "`},

@@ -51,7 +51,7 @@ func (c *compiler) suggestValue(factExpr, value ast.Expr) string {
 		}
 	case types.Int:
 		if f.text != nil {
-			return fmt.Sprintf(`%s is a text; write "%d" in quotes`, name, int64(v))
+			return fmt.Sprintf(`%s is a string; write "%d" in quotes`, name, int64(v))
 		}
 	}
 	return ""

@@ -17,7 +17,7 @@ import (
 // can never have.
 func (v *review) reportValues(r *reviewedRule) {
 	if r.Code != 0 && !isRiskCode(int64(r.Code)) {
-		v.warn(r, "code %d is no merchant risk type of the PCAC; the nearest is %d", r.Code, NearestRiskCode(int64(r.Code)))
+		v.warn(r, "code %d is not a PCAC merchant risk type; the nearest is %d", r.Code, NearestRiskCode(int64(r.Code)))
 	}
 	c := &valueReview{condition: r.condition, loops: map[string]string{}, yuan: amountsInYuan(r.ReasonEN + "\n" + r.ReasonZH)}
 	ast.PreOrderVisit(c.root, ast.NewExprVisitor(c.visit))
@@ -80,7 +80,7 @@ func (c *valueReview) reviewWords(operand ast.Expr, words []string) {
 	vocab := vocabularies[f.name]
 	for _, word := range words {
 		if !vocab.knows(word) {
-			c.report("%s is compared with %q, which is no %s; %s", f.name, word, vocab.name, vocab.suggest(word))
+			c.report("%s is compared with %q, which is not a %s; %s", f.name, word, vocab.name, vocab.suggest(word))
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (c *valueReview) reviewPart(call ast.CallExpr) {
 	}
 	vocab, wanted := vocabularies[f.name], part{call.FunctionName(), text}
 	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.respell(word); return ok }) {
-		c.report("%s.%s(%q) is never true, because no %s has that; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
+		c.report("%s.%s(%q) is never true, because no %s matches; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
 	}
 }
 
@@ -109,7 +109,7 @@ func (c *valueReview) reviewNumbers(e, operand ast.Expr, spans []span) {
 			c.reviewCode(codes, v)
 		}
 		if !slices.ContainsFunc(slices.Concat(riskCodes(), personCodes()), func(code int64) bool { return containsNumber(spans, code) }) {
-			c.report("%s is true of no merchant risk type of the PCAC, which are 1 to 47 and 99; correct the number", c.partText(e))
+			c.report("%s matches no PCAC merchant risk type (1 to 47 and 99); correct the number", c.partText(e))
 		}
 		return
 	}
@@ -178,7 +178,7 @@ func (c *valueReview) reviewCode(codes string, code int64) {
 		c.report("%s never has %d, which is the risk type of a victim; use %s.victim", codes, code, strings.TrimSuffix(codes, ".codes"))
 	}
 	if !isRiskCode(code) {
-		c.report("%s is compared with %d, which is no merchant risk type of the PCAC; the nearest is %d", codes, code, NearestRiskCode(code))
+		c.report("%s is compared with %d, which is not a PCAC merchant risk type; the nearest is %d", codes, code, NearestRiskCode(code))
 	}
 }
 

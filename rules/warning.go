@@ -139,7 +139,7 @@ func (v *review) reportRedundant(r *reviewedRule) {
 		}
 	}
 	r.isRedundant = true
-	v.warn(r, "changes no advice: whenever it is true, %s advises as much or more; remove it or give it stricter advice", strings.Join(coveringRules, " or "))
+	v.warn(r, "changes no advice: whenever it is true, %s gives the same or stricter advice; remove it or give it stricter advice", strings.Join(coveringRules, " or "))
 }
 
 // makesRedundant reports whether other is true whenever r is, with advice at least as strict. It
