@@ -89,7 +89,7 @@ func TestAShareIsAWholeNumber(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	long := append(text, strings.Repeat("# a comment\n", 50_000)...)
-	if _, err := client.ReadPolicy(bytes.NewReader(long)); err == nil || !strings.Contains(err.Error(), "more than 262144 bytes") {
+	if _, err := client.ReadPolicy(bytes.NewReader(long)); err == nil || !strings.Contains(err.Error(), "limit of 262144 bytes") {
 		t.Errorf("a long file: %v", err)
 	}
 }

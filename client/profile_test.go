@@ -103,7 +103,7 @@ func FuzzProfile(f *testing.F) {
 func TestALongProfileIsRefusedUnread(t *testing.T) {
 	text := goodProfile + strings.Repeat("# a comment\n", 50_000)
 	_, err := client.LoadProfile(write(t, t.TempDir(), "p.yaml", text))
-	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("p.yaml: has %d bytes; at most 262144 are read", len(text))) {
+	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("p.yaml: has %d bytes; the limit is 262144", len(text))) {
 		t.Errorf("got %v", err)
 	}
 }

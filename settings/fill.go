@@ -43,18 +43,18 @@ func eachEntry(n *yaml.Node, key string, keys []string, visit func(name string, 
 	case isNull(n):
 		return nil
 	case n.Kind != yaml.MappingNode && key == "":
-		return errorAt(n, "there are no settings here; write one key: value a line")
+		return errorAt(n, "there are no settings here; write one key: value per line")
 	case n.Kind != yaml.MappingNode:
-		return errorAt(n, "%s: is a section; write its keys below it, one key: value a line", key)
+		return errorAt(n, "%s: is a section; write its keys below it, one key: value per line", key)
 	}
 	lineByKey := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name, value := resolve(n.Content[i]), n.Content[i+1]
 		switch {
 		case name.Kind != yaml.ScalarNode || name.ShortTag() == "!!merge":
-			return errorAt(n.Content[i], "a key must be a word, not << or a list; write each setting as key: value, one a line")
+			return errorAt(n.Content[i], "a key must be a word, not << or a list; write each setting as key: value, one per line")
 		case keys != nil && strings.Contains(name.Value, ".") && slices.Contains(keys, firstPart(name.Value)):
-			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest in the next line, indented", joinKey(key, quoteShort(name.Value)), firstPart(name.Value))
+			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest on the next line, indented", joinKey(key, quoteShort(name.Value)), firstPart(name.Value))
 		case keys != nil && !slices.Contains(keys, name.Value):
 			return errorAt(name, "%s is not a key; use %s", joinKey(key, quoteInnerKey(name, value)), strings.Join(keys, ", "))
 		case lineByKey[name.Value] > 0:

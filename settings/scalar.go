@@ -42,10 +42,10 @@ func setScalar(v reflect.Value, n *yaml.Node) error {
 			return err
 		}
 		if n.ShortTag() == "!!bool" {
-			return fmt.Errorf("%s means yes or no here; if it is a text, put it in quotes", quoteShort(n.Value))
+			return fmt.Errorf("%s means yes or no here; if it is a string, put it in quotes", quoteShort(n.Value))
 		}
 		if strings.ContainsFunc(n.Value, unicode.IsControl) {
-			return fmt.Errorf("%s has a line break or another control character; write it in one line", quoteShort(n.Value))
+			return fmt.Errorf("%s has a line break or another control character; write it on one line", quoteShort(n.Value))
 		}
 		v.SetString(n.Value) // unchanged: 0012 stays 0012
 		return nil
@@ -98,7 +98,7 @@ func setNumber(v reflect.Value, text string) error {
 	}
 	switch {
 	case errors.Is(err, strconv.ErrRange):
-		return fmt.Errorf("%s is too far from 0; write a smaller number", quoteShort(text))
+		return fmt.Errorf("%s is out of range; write a smaller number", quoteShort(text))
 	case err != nil && strings.HasPrefix(digits, "-") && v.CanUint():
 		return fmt.Errorf("%s is below 0; write 0 or more", quoteShort(text))
 	case err != nil:

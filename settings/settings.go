@@ -35,7 +35,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > int64(limit) {
-		return nil, fmt.Errorf("has %d bytes; at most %d are read", info.Size(), limit)
+		return nil, fmt.Errorf("has %d bytes; the limit is %d", info.Size(), limit)
 	}
 	return Read(file, limit)
 }
@@ -47,7 +47,7 @@ func Read(in io.Reader, limit int) ([]byte, error) {
 		return nil, err
 	}
 	if len(text) > limit {
-		return nil, fmt.Errorf("more than %d bytes are too many", limit)
+		return nil, fmt.Errorf("exceeds the limit of %d bytes", limit)
 	}
 	return textform.AsUTF8(text), nil
 }
@@ -160,11 +160,11 @@ func parse(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, fmt.Errorf("%s; write it as YAML, one key: value a line", strings.TrimPrefix(oneLine(err), "yaml: "))
+			return nil, fmt.Errorf("%s; write it as YAML, one key: value per line", strings.TrimPrefix(oneLine(err), "yaml: "))
 		case root == nil || isNull(root):
 			root = document.Content[0]
 		case !isNull(document.Content[0]):
-			return nil, fmt.Errorf("line %d: a second document begins; write all settings into one", document.Content[0].Line)
+			return nil, fmt.Errorf("line %d: a second document begins; put all settings in one document", document.Content[0].Line)
 		}
 	}
 }

@@ -86,7 +86,7 @@ func TestUnclearValuesAreRefused(t *testing.T) {
 		"wait: true":                    "wait: true is not a duration",
 		"on: 7":                         "on: 7 is neither true nor false",
 		"on: maybe":                     "on: maybe is neither true nor false",
-		"text: true":                    "text: true means yes or no here; if it is a text, put it in quotes",
+		"text: true":                    "text: true means yes or no here; if it is a string, put it in quotes",
 		"text: [a]":                     "text: is a list, but must be one value",
 		"text: {a: b}":                  "text: has keys below it",
 		`text: "a\nb"`:                  "has a line break",
@@ -96,8 +96,8 @@ func TestUnclearValuesAreRefused(t *testing.T) {
 		"count: 010":                    "count: 010 begins with 0",
 		"count: many":                   "count: many is not a whole number",
 		"count: true":                   "count: true is not a whole number",
-		"count: 99999999999999999999":   "too far from 0",
-		"small: 65536":                  "small: 65536 is too far from 0",
+		"count: 99999999999999999999":   "out of range",
+		"small: 65536":                  "small: 65536 is out of range",
 		"small: -1":                     "small: -1 is below 0",
 		"small: 0.5":                    "small: 0.5 is not a whole number",
 		"small: .inf":                   "is not a whole number",
@@ -107,7 +107,7 @@ func TestUnclearValuesAreRefused(t *testing.T) {
 		"list: &a [*a]":                 "list[0]: is a list",
 		"section: 5":                    "section: is a section; write its keys below it",
 		"section: []":                   "section: is a section",
-		"section.inner: 5":              "section.inner: a name with a dot is not a key; write section: and the rest in the next line",
+		"section.inner: 5":              "section.inner: a name with a dot is not a key; write section: and the rest on the next line",
 		"txt: x":                        "txt is not a key; use text, usual,",
 		"section: {iner: 5}":            "section.iner is not a key; use inner",
 		"text: a\ntext: b":              "line 2: text: is set twice, first in line 1; remove one of the two",
@@ -118,7 +118,7 @@ func TestUnclearValuesAreRefused(t *testing.T) {
 		"- text: a":                     "line 1: there are no settings here",
 		"hello":                         "there are no settings here",
 		"text: a\n---\ntext: b":         "line 3: a second document begins",
-		"text: [":                       "write it as YAML, one key: value a line",
+		"text: [":                       "write it as YAML, one key: value per line",
 		"text: *nobody":                 "unknown anchor",
 		strings.Repeat("[", 50_000):     "exceeded max depth",
 		"text: a\n" + strings.Repeat("x", 500) + ": 1": "x… is not a key",
@@ -160,10 +160,10 @@ func TestLongFileIsRefused(t *testing.T) {
 	if text, err := settings.Read(strings.NewReader("12345"), 5); err != nil || string(text) != "12345" {
 		t.Errorf("a text of 5 bytes with the limit 5: %q, %v", text, err)
 	}
-	if _, err := settings.Read(strings.NewReader("123456"), 5); err == nil || !strings.Contains(err.Error(), "more than 5 bytes") {
+	if _, err := settings.Read(strings.NewReader("123456"), 5); err == nil || !strings.Contains(err.Error(), "limit of 5 bytes") {
 		t.Errorf("a text of 6 bytes with the limit 5: %v", err)
 	}
-	if _, err := settings.ReadFile("/dev/zero", 1000); err == nil || !strings.Contains(err.Error(), "more than 1000 bytes") {
+	if _, err := settings.ReadFile("/dev/zero", 1000); err == nil || !strings.Contains(err.Error(), "limit of 1000 bytes") {
 		t.Errorf("a file without an end: %v", err)
 	}
 }

@@ -117,7 +117,7 @@ func TestHugeConfigIsRefusedQuickly(t *testing.T) {
 	if err := os.Truncate(path, 1<<40); err != nil {
 		t.Skip(err) // the file system lacks sparse files
 	}
-	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "at most 262144 are read") {
+	if _, err := Load(path); err == nil || !strings.Contains(err.Error(), "the limit is 262144") {
 		t.Errorf("1 TB file: got %v, want a size error", err)
 	}
 	if elapsed := time.Since(start); elapsed > 10*time.Second {
