@@ -19,17 +19,17 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-const figuresInEnglish = `   Each row decides the same payments in another way. An institution learns of a fraud a week later.
+const figuresInEnglish = `   Each row decides the same payments in a different way. An institution learns of a fraud a week later.
    Stopped means that at least the payer had to be verified.
 
    frauds stopped, of 1,900  good payments stopped, of 20,914
-                      1,300                             1,800  each institution knows its own reports alone
+                      1,300                             1,800  each institution knows only its own reports
                       1,200                             1,400  reports are shared, and one is enough
                       1,100                             1,000  reports are shared, and two institutions must agree
                       1,000                               600  risknet: reports are shared and weighed, with the starter rules
                         900                               200  the same rules as risknet, but nothing is shared
 
-   Sharing stops 1,000 frauds. If each institution knows its own reports alone, it is 1,300, and 1,800 good payments instead of 600.
+   Sharing stops 1,000 frauds. If each institution knows only its own reports, 1,300 are stopped, along with 1,800 good payments instead of 600.
    With the same rules, sharing stops 1,000 frauds instead of 900, and 600 good payments instead of 200.
    ` + "`risknet replay`" + ` does this with your own payments.
 `

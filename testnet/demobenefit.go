@@ -14,7 +14,7 @@ import (
 
 // policyTexts describes each policy of package replay.
 var policyTexts = map[string]explain.Text{
-	replay.Alone:     explain.Say("each institution knows its own reports alone", "各机构只凭自己报送的名单"),
+	replay.Alone:     explain.Say("each institution knows only its own reports", "各机构只凭自己报送的名单"),
 	replay.SharedOne: explain.Say("reports are shared, and one is enough", "名单共享，一家报送即拦截"),
 	replay.SharedTwo: explain.Say("reports are shared, and two institutions must agree", "名单共享，两家都报送才拦截"),
 	replay.Default: explain.Say("risknet: reports are shared and weighed, with the starter rules",
@@ -48,7 +48,7 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 // printComparison prints the result of each policy, and explains the figures.
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.Many(result.Total()), explain.Many(result.Payments-result.Total())
-	d.tell("Each row decides the same payments in another way. An institution learns of a fraud a week later.",
+	d.tell("Each row decides the same payments in a different way. An institution learns of a fraud a week later.",
 		"每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。")
 	d.tell("Stopped means that at least the payer had to be verified.", "“拦截”指至少要求核验付款人身份。")
 	d.tell("", "")
@@ -71,7 +71,7 @@ func (d *Demo) printComparison(result *replay.Result) {
 	}
 	d.tell("", "")
 	shared, unshared, alone := result.Policies[replay.Default], result.Policies[replay.DefaultUnshared], result.Policies[replay.Alone]
-	d.tell("Sharing stops %s frauds. If each institution knows its own reports alone, it is %s, and %s good payments instead of %s.",
+	d.tell("Sharing stops %s frauds. If each institution knows only its own reports, %s are stopped, along with %s good payments instead of %s.",
 		"共享后拦截欺诈 %s 笔；各机构只凭自己报送的名单时为 %s 笔，误拦的正常交易则是 %s 笔，而不是 %s 笔。",
 		explain.Many(shared.Caught()), explain.Many(alone.Caught()), explain.Many(alone.Stopped), explain.Many(shared.Stopped))
 	d.tell("With the same rules, sharing stops %s frauds instead of %s, and %s good payments instead of %s.",

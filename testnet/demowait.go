@@ -116,7 +116,7 @@ func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress
 			state, status, err := progress()
 			if err != nil {
 				return bilingual.Errorf("放弃等待“%s”：%v；加 --verbose 可以查看节点日志",
-					"gave up waiting for %s: %w; see what the nodes say with --verbose", awaited, err)
+					"gave up waiting for %s: %w; use --verbose to see the nodes' logs", awaited, err)
 			}
 			if unchangedChecks++; state != lastState {
 				lastState, unchangedChecks = state, 0
@@ -125,7 +125,7 @@ func (d *Demo) watchProgress(ctx context.Context, awaited explain.Text, progress
 		}
 		if unchangedChecks == maxChecksWithoutChange {
 			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",
-				"gave up waiting for %s: nothing has changed for %s%s; end what keeps this machine busy, try fewer nodes with --nodes, or see what they say with --verbose",
+				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see their logs",
 				awaited, maxChecksWithoutChange*checkInterval, sentence)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {

@@ -79,7 +79,7 @@ func freeAddresses(n int) ([]string, error) {
 		defer listener.Close() // keep it open, so that no port is returned twice
 		addresses = append(addresses, listener.Addr().String())
 	}
-	return nil, fmt.Errorf("find %d free ports from %d to %d on 127.0.0.1: too many are taken; end the programs that use them", n, window, window+windowSize)
+	return nil, fmt.Errorf("find %d free ports from %d to %d on 127.0.0.1: too many are taken; stop the programs that use them", n, window, window+windowSize)
 }
 
 func listenOn(port int) (net.Listener, error) {
