@@ -27,7 +27,7 @@ func canBuildReleases() error {
 				return fmt.Errorf("RISKNET_CHAOS_RELEASES: %w", err)
 			}
 		} else if err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run(); err != nil {
-			return fmt.Errorf("the history here has no commit %s; name a directory with programs in RISKNET_CHAOS_RELEASES: %w", commit, err)
+			return fmt.Errorf("the git history has no commit %s; set RISKNET_CHAOS_RELEASES to a directory with the binaries: %w", commit, err)
 		}
 	}
 	return nil
