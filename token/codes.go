@@ -249,7 +249,7 @@ func accountAsCard(account string) (number string, isCard bool) {
 }
 
 var (
-	errCodeSlash  = &fault{"has a slash", "give the institution's code alone, as it stands before the slash of an identifier", "含有斜杠，请仅填写机构代码"}
+	errCodeSlash  = &fault{"has a slash", "give the institution's code alone, as it appears before the slash of an identifier", "含有斜杠，请仅填写机构代码"}
 	errCodeLong   = &fault{"is longer than 64 bytes", "give the institution's code or short name", "过长，请核对是否为单个标识"}
 	errCodeShared = &fault{"stands for many banks (such as all city commercial banks)", "give the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
 )

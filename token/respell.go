@@ -55,7 +55,7 @@ func respell(kind risk.Kind, raw string) (string, error) {
 }
 
 var (
-	errShortened = &fault{"is a number that a spreadsheet has shortened", "give the column the format text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
+	errShortened = &fault{"is a number that a spreadsheet has shortened", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
 	errQuoted    = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
 )
 

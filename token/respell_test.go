@@ -85,7 +85,7 @@ func TestSpellingsOfNumbers(t *testing.T) {
 	})
 	testAccepted(t, risk.KindCard, []acceptedCase{{"'4111111111111111", "4111111111111111"}, {"’4111111111111111’", "4111111111111111"}})
 	testAccepted(t, risk.KindAccount, []acceptedCase{{"icbkcnbjxxx/6222020000000000000", "ICBKCNBJ/6222020000000000000"}})
-	testRefused(t, risk.KindAccount, []refusedCase{{"CN6712345678901234", "country that has none"}, {"GB19BARC202015300934", "too few or too many"}})
+	testRefused(t, risk.KindAccount, []refusedCase{{"CN6712345678901234", "does not use IBANs"}, {"GB19BARC202015300934", "too few or too many"}})
 }
 
 func TestSpellingsOfNames(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	errPhoneSpreadsheet = &fault{"ends in .0, as a spreadsheet writes a number", "give the column the format text, and write the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
+	errPhoneSpreadsheet = &fault{"ends in .0, as a spreadsheet writes a number", "format the column as text, and write the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
 	errPhoneLength      = &fault{"has a digit too few or too many for its country", "check the digits", "位数不正确，请核对"}
 )
 

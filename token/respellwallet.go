@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	errChainUnknown = &fault{"names a chain that this version does not know, and its address does not tell the chain", "write the chain's short name, as in btc, tron or sol, or the wallet's, as in kplus or ecny", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
+	errChainUnknown = &fault{"names a chain that this version does not know, and its address does not identify the chain", "write the chain's short name, as in btc, tron or sol, or the wallet's, as in kplus or ecny", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
 	errWalletCheck  = &fault{"fails its checksum", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
 )
 
