@@ -34,12 +34,12 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	tag := flag.String("tag", "", "make the release of this `tag`, which must be checked out")
-	out := flag.String("out", "", "`directory` for the packages; a relative one is in the repository (default dist, for a release dist/TAG)")
-	arch := flag.String("arch", "", "`architectures` of Linux, as Go names them, with commas (default this machine's, for a release amd64,arm64)")
+	tag := flag.String("tag", "", "build the release for this `tag`, which must be checked out")
+	out := flag.String("out", "", "`directory` for the packages; a relative path starts at the repository's root (default dist, for a release dist/TAG)")
+	arch := flag.String("arch", "", "comma-separated Linux `architectures`, as in GOARCH (default this machine's, for a release amd64,arm64)")
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "packages: %q is not expected here; name a tag with -tag\n", flag.Arg(0))
+		fmt.Fprintf(os.Stderr, "packages: %q is not expected here; specify a tag with -tag\n", flag.Arg(0))
 		os.Exit(2)
 	}
 	if *out == "" {

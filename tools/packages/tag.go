@@ -52,7 +52,7 @@ func checkTag(source, tag, out string) (string, error) {
 		return "", fmt.Errorf("CHANGELOG.md has no lines under \"## %s\"; write them there, commit, and tag that commit", tag)
 	}
 	if _, err := os.Lstat(out); !errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("%s exists already; remove it, or name another directory with -out", out)
+		return "", fmt.Errorf("%s exists already; remove it, or specify another directory with -out", out)
 	}
 	return changes, os.Setenv("SOURCE_DATE_EPOCH", commitTime)
 }
