@@ -47,7 +47,7 @@ func TestAuditResumesFromSavedState(t *testing.T) {
 		fullReport, err := l.verifyOnce(Options{Dir: t.TempDir()})
 		l.must(err)
 		if next.Root != fullReport.Root || next.Size != fullReport.Size || !next.Time.Equal(fullReport.Time) || next.SignedBy != fullReport.SignedBy {
-			t.Errorf("got report %+v, want that of a full audit: %+v", next, fullReport)
+			t.Errorf("got report %+v, want the full audit's report %+v", next, fullReport)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 	l.must(err)
 	other := newTestLedger(t) // another ledger of the same network and node
 	if other.id != l.id {
-		t.Fatal("the ledgers are of different networks")
+		t.Fatal("the ledgers belong to different networks")
 	}
 	other.reportMany(200, 1)
 	if _, err := other.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "203 leaves, and 303 were verified before") {

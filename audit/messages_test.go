@@ -66,7 +66,7 @@ func (l *testMessages) signer(node string) ledger.Signer {
 	return s
 }
 
-// signMessage returns m signed by the node sender. If receiver is not empty, that node signs a
+// signMessage returns m, signed by the sending node. If receiver is not empty, that node signs a
 // receipt one second later.
 func (l *testMessages) signMessage(sender, receiver string, m *apiv1.PartnerMessage) *apiv1.KeptMessage {
 	l.t.Helper()
@@ -97,12 +97,12 @@ func (l *testMessages) holdMessages() (requestMessage, heldMessage, returnedMess
 	return requestMessage, heldMessage, returnedMessage
 }
 
-func (l *testMessages) askNode(_ context.Context, address, about string, visit func(*apiv1.KeptMessage)) error {
+func (l *testMessages) askNode(_ context.Context, address, threadID string, visit func(*apiv1.KeptMessage)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.onAsk(address)
 	for _, stored := range l.messages[address] {
-		if about == "" || decodeUnverified(stored).About == about {
+		if threadID == "" || decodeUnverified(stored).About == threadID {
 			visit(stored)
 		}
 	}
@@ -282,7 +282,7 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 			t.Fatalf("with byte %d changed, the error is %v", i, err)
 		}
 		if _, err := ReadExchange(data[:i]); !errors.Is(err, ErrChanged) {
-			t.Fatalf("cut to %d bytes, the error is %v", i, err)
+			t.Fatalf("truncated to %d bytes, the error is %v", i, err)
 		}
 	}
 }

@@ -34,7 +34,7 @@ type tearingFS struct {
 type tornWrite struct {
 	bytes      []byte // lost bytes are zero
 	offset     int64  // offset of the write in the file
-	indexStart int    // offset of the index frame in bytes
+	indexStart int    // offset of the index frame within the write
 }
 
 // clearSectors zeroes every disk sector that overlaps w.bytes[from:to], as if the sector had not
@@ -184,10 +184,10 @@ var tornWriteCases = []struct {
 	isComplete bool // the whole write is on disk, but was not acknowledged
 }{
 	{"nothing is on disk", func(w *tornWrite) { clear(w.bytes) }, false},
-	{"the head of the first frame is on disk", func(w *tornWrite) { clear(w.bytes[frameHeadSize:]) }, false},
+	{"the header of the first frame is on disk", func(w *tornWrite) { clear(w.bytes[frameHeadSize:]) }, false},
 	{"half of the bytes before the index are on disk", func(w *tornWrite) { clear(w.bytes[w.indexStart/2:]) }, false},
 	{"all bytes before the index are on disk", func(w *tornWrite) { clear(w.bytes[w.indexStart:]) }, false},
-	{"the index is on disk up to its head", func(w *tornWrite) { clear(w.bytes[w.indexStart+frameHeadSize:]) }, false},
+	{"the index is on disk up to its header", func(w *tornWrite) { clear(w.bytes[w.indexStart+frameHeadSize:]) }, false},
 	{"half of the index is on disk", func(w *tornWrite) { clear(w.bytes[(w.indexStart+len(w.bytes))/2:]) }, false},
 	{"all but the commit frame is on disk", func(w *tornWrite) { clear(w.bytes[len(w.bytes)-frameHeadSize:]) }, false},
 	{"all but the checksum is on disk", func(w *tornWrite) { clear(w.bytes[len(w.bytes)-4:]) }, false},

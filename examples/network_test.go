@@ -156,13 +156,13 @@ func (n *network) report(kind, value string) {
 	n.runAs("member-1", "list", "import", "--kind", kind, "list.txt")
 }
 
-// replaceSetting replaces before with after in a node's configuration file, and restarts the node.
-func (n *network) replaceSetting(node, before, after string) {
+// replaceSetting replaces oldText with newText in a node's configuration file, and restarts the node.
+func (n *network) replaceSetting(node, oldText, newText string) {
 	n.t.Helper()
 	file := n.path("net", "nodes", node, "node.yaml")
 	text, err := os.ReadFile(file)
 	if err == nil {
-		err = os.WriteFile(file, []byte(strings.Replace(string(text), before, after, 1)), 0o600)
+		err = os.WriteFile(file, []byte(strings.Replace(string(text), oldText, newText, 1)), 0o600)
 	}
 	if err != nil {
 		n.t.Fatal(err)

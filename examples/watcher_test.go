@@ -35,7 +35,7 @@ func (n *network) watch(t *testing.T, command ...string) *watcher {
 	return w
 }
 
-// waitForLine waits until the program prints the line want.
+// waitForLine waits until the program prints the given line.
 func (w *watcher) waitForLine(t *testing.T, want string) {
 	t.Helper()
 	for seen := []string{}; !slices.Contains(seen, want); {

@@ -15,14 +15,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// mistakeScenario extends a simulation with reports that blame the wrong terminal, and with complaints
-// from the wrongly listed merchants. The simulation calls its methods report and handlePayment.
+// mistakeScenario extends a simulation with reports that blame the wrong terminal, and with
+// complaints from the wrongly listed merchants. The simulation calls the scenario's report and
+// handlePayment methods.
 type mistakeScenario struct {
 	wrongReportsPerMille uint64
 	doMerchantsComplain  bool   // wrongly listed merchants complain when a customer is stopped
 	hasDishonestAcquirer bool   // one acquirer complains about each listing of its terminals
-	unansweredPerMille   uint64 // complaints that the reporter ignores
-	confirmedPerMille    uint64 // listings that other reporters confirm
+	unansweredPerMille   uint64 // share of complaints that the reporter ignores
+	confirmedPerMille    uint64 // share of listings that other reporters confirm
 
 	reportHonestly   reporter
 	previousTerminal map[uint32]uint32 // by customer: the terminal used before the last one

@@ -16,7 +16,7 @@ func newFoundingOfNewerProtocol() (*testLog, *risk.Signed) {
 		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 }
 
-// Otherwise the node would silently stay empty forever.
+// A node that skipped the founding command would silently stay empty forever.
 func TestProgramStopsAtTheFoundingOfANewerProtocol(t *testing.T) {
 	log, founding := newFoundingOfNewerProtocol()
 	s, err := Open(t.TempDir(), Options{Network: founding.ID()})

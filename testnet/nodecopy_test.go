@@ -76,7 +76,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 }
 
 // A copy usually has outdated data, so it discards the data and waits to rejoin. Both the copy and
-// the other nodes must report why it cannot.
+// the other nodes must report why it cannot rejoin.
 func TestOldCopyIsReported(t *testing.T) {
 	n := start(t, 3, 3)
 	_, original, thirdNode := n.roles()
@@ -104,9 +104,9 @@ func TestRestartedNodeIsNotReportedAsCopy(t *testing.T) {
 			n.must(n.Kill(name))
 			n.restart(name)
 			n.awaitVoters(3)
-			for _, thirdNode := range n.names() {
-				if alarm := n.copyAlarm(thirdNode); alarm != "" {
-					t.Fatalf("%s was restarted, and %s has the alarm: %s", name, thirdNode, alarm)
+			for _, observer := range n.names() {
+				if alarm := n.copyAlarm(observer); alarm != "" {
+					t.Fatalf("%s was restarted, and %s has the alarm: %s", name, observer, alarm)
 				}
 			}
 		}

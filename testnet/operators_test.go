@@ -134,8 +134,8 @@ func TestStatusNamesBothNodesWhoseClocksDiffer(t *testing.T) {
 	}
 }
 
-// A node's configuration may spell its address differently than its registration. It must not be
-// mistaken for a duplicate node.
+// A node's configuration may spell its address differently from its registration. The node must not
+// be mistaken for a duplicate node.
 func TestNodeWithOtherSpellingOfItsAddressCanLead(t *testing.T) {
 	t.Parallel()
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {

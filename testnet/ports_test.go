@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Chosen ports stay free until the nodes start, so freeAddresses itself must avoid returning them
+// Chosen ports stay free until the nodes start, so freeAddresses itself must avoid returning a port
 // twice.
 func TestTwoPlansShareNoPort(t *testing.T) {
 	first, err := freeAddresses(40)

@@ -14,8 +14,8 @@ import (
 // party, such as "null", under every key in use. A node needs them to recognise these values in a
 // check that contains only tokens. The map cannot be complete; see [Askable].
 //
-// A MailProvider token has the kind domain. Its listing is to be ignored only in checks of
-// an e-mail address.
+// A MailProvider token has the kind domain. A listing of that token must be ignored only in checks
+// of an e-mail address.
 func (r *Keyring) NobodyTokens() map[risk.Asked]Nobody {
 	values := nobodyValues()
 	tokens := make(map[risk.Asked]Nobody, len(values))

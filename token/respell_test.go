@@ -131,8 +131,8 @@ func TestQuotationMarksAroundAValueAreRemoved(t *testing.T) {
 	testRefused(t, risk.KindDevice, []refusedCase{{`"AbCd`, "quotation mark"}, {`{"id":"AbCd"}`, "quotation mark"}})
 }
 
-// drawIdentifier draws an identifier in a random spelling. Some of the spellings come from lists
-// imported with the first release.
+// drawIdentifier draws an identifier in a random spelling. The spellings include forms that the
+// first release accepted.
 func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 	shapes := map[risk.Kind]string{
 		risk.KindEmail:   `[A-Za-zÉé.]{1,8}@[A-Za-zß]{1,6}\.(org|EXAMPLE)`,

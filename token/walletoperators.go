@@ -110,7 +110,7 @@ func parseOperator(name string) (string, *walletOperator) {
 }
 
 // WalletOperator returns the normalised name of a wallet operator, such as kplus for K PLUS, or ""
-// if the text cannot be such a name. isKnown reports whether the operator is built in.
+// if the text cannot be such a name. The result isKnown reports whether the operator is built in.
 func WalletOperator(name string) (normal string, isKnown bool) {
 	normal, builtin := parseOperator(name)
 	return normal, builtin != nil

@@ -24,7 +24,7 @@ func TestShareOfFraudIsAnInterval(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreMostlyWrongOnlyIfTheWholeIntervalSaysSo(t *testing.T) {
+func TestIsMostlyWrongNeedsWholeIntervalBelowHalf(t *testing.T) {
 	for fraud, want := range map[uint64]bool{0: true, 39: true, 45: false, 60: false} {
 		r := &Refusals{Fraud: &Count{Payments: fraud}, Good: &Count{Payments: 100 - fraud}}
 		if r.IsMostlyWrong() != want {

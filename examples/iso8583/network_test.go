@@ -20,7 +20,7 @@ type testNetwork struct {
 	program string // path of the risknet binary
 }
 
-// startNetwork builds risknet from the module version in go.mod, and starts a network.
+// startNetwork builds risknet from the module that go.mod selects, and starts a network.
 func startNetwork(t *testing.T) *testNetwork {
 	t.Helper()
 	n := &testNetwork{t: t, dir: t.TempDir()}

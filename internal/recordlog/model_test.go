@@ -171,8 +171,8 @@ func (m *model) crash(t *rapid.T) {
 	os.RemoveAll(old.dir)
 }
 
-// damage closes the log, applies change at a random offset of a segment, and reopens the log.
-// isLost reports whether the change destroys a record.
+// damage closes the log, applies change at a random offset of a segment, and reopens the log. The
+// isLost function reports whether the change destroys a record.
 func (m *model) damage(t *rapid.T, change func(path string, offset int64) error, isLost func(r modelRecord, offset int64) bool) {
 	m.flush(t)
 	m.dropRemovedRecords(t)

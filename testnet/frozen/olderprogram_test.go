@@ -15,8 +15,8 @@ import (
 // newerDataMessages are the texts that a program logs when it refuses data from a newer version.
 var newerDataMessages = []string{"install a newer risknet", "start the program that wrote it"}
 
-// After the protocol version is raised, a node is downgraded to the earlier release. It must refuse
-// to answer checks from its data, and must work again once it is upgraded.
+// After the protocol version is raised, a node is downgraded to the earlier release. The node must
+// not give fresh answers from the newer data, and must work again once it is upgraded.
 func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	oldProgram := os.Getenv("RISKNET_RELEASED")
 	if oldProgram == "" {

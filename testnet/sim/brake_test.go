@@ -85,7 +85,8 @@ func countStopped(answers []*apiv1.CheckResponse) (n int) {
 	return n
 }
 
-// wantInboxEntry waits for an inbox entry of a type. want has the form "state [rules] count".
+// wantInboxEntry waits for an inbox entry of a type. The expected text has the form "state [rules]
+// count".
 func (network *holdNetwork) wantInboxEntry(m *machine, entryType, want string) {
 	network.Helper()
 	if err := network.await(3*time.Minute, func() error {

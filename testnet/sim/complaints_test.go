@@ -413,7 +413,7 @@ func (w *longRun) runEvents() {
 	case 58:
 		sendAsHub(&risk.Advance{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
 		if c := w.complaint(leavingReporter); c.State != "referred" || c.WaitsFor != "hub" {
-			w.Errorf("its reporter has left, and the complaint is %s and waits for %s", c.State, c.WaitsFor)
+			w.Errorf("after the reporter left: got state %s, waiting for %s; want referred, waiting for hub", c.State, c.WaitsFor)
 		}
 	}
 	var opened []disputedMerchant
@@ -441,7 +441,7 @@ func (w *longRun) reporter(name string) risk.ID {
 	return id
 }
 
-// complaint reads a complaint at the node of an uninvolved institution.
+// complaint reads a complaint at the node of member-3, which filed it.
 func (w *longRun) complaint(name string) *apiv1.Complaint {
 	w.Helper()
 	c, err := w.dial("reader", "member-3", w.machines[3])

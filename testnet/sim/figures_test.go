@@ -93,7 +93,7 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		c := &dayCloser{w, map[string]string{}}
 		hub, memberNode, uninvolved := w.machines[0], w.machines[1], w.machines[3]
 		if hub.Institution != "hub" || memberNode.Institution != "member-1" {
-			t.Fatalf("the first nodes are of %s and %s", hub.Institution, memberNode.Institution)
+			t.Fatalf("the first nodes belong to %s and %s", hub.Institution, memberNode.Institution)
 		}
 		if err := c.closeDay("member-1", "1999-12-31", 1); err == nil {
 			t.Error("closing a day succeeded without an encryption key")

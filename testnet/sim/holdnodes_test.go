@@ -73,8 +73,8 @@ func (p *twoNodePairs) testTwoAnswers() {
 	p.wantHoldStateEverywhere(id, "held")
 }
 
-// One of the acquirer's nodes accepts connections but never answers. Only the first request may be
-// delayed.
+// One of the acquirer's nodes accepts connections but never answers. This may delay the first
+// request, but not later requests.
 func (p *twoNodePairs) testHangingNode() {
 	p.Switch.Dark(p.acquirers[0].Name, true)
 	p.wantHoldState(p.acquirers[1], p.askHold("A-4", 500_00), "asked")

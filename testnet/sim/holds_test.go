@@ -16,8 +16,8 @@ import (
 )
 
 // holdNetwork is a network for testing holds. In a hold, a wallet provider (member-1) asks an
-// acquirer (member-2) not to pay out an order's money. orders simulates the acquirer's settlement
-// system.
+// acquirer (member-2) not to pay out an order's money. The orders field simulates the acquirer's
+// settlement system.
 type holdNetwork struct {
 	*longRun
 	wallet, acquirer, third *machine

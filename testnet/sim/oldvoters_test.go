@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wantNewerState returns an error unless the node still has the state want and reports that it is
+// wantNewerState returns an error unless the node still has the wanted head and reports that it is
 // ahead of the network.
 func wantNewerState(m *machine, want risk.Head) error {
 	n := m.running()

@@ -91,9 +91,9 @@ func (network *holdNetwork) readEverything(node *machine) string {
 	return strings.Join(lines, "\n")
 }
 
-// simulateMistake has member-1 wrongly list 300 merchants, of which member-2 regularly pays
-// paidMerchants. Once the mistake has been detected, it returns the result of readEverything for
-// each institution.
+// simulateMistake has member-1 wrongly list 300 merchants. member-2 regularly pays the first
+// paidMerchants of them. Once the mistake has been detected, it returns the result of
+// readEverything for each institution.
 func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]string {
 	network, end := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
 	defer end()
