@@ -165,7 +165,7 @@ var guards = map[string]bug{
 	"weighing: a copy adds nothing to a case": {"risk/weigh.go",
 		"if v.origin.Kind == OriginCopy && !onlyCopies {", "if v.origin.Kind == OriginCopy && !onlyCopies && false {", "risk", "TestWeightOfReports"},
 	"weighing: each institution has one voice": {"risk/weigh.go",
-		"if slices.Contains(counted, v.reporter) {", "if false {", "risk", "TestWeightOfReports"},
+		"if slices.Contains(counted, v.reporter) || v.isLink && hasLink {", "if v.isLink && hasLink {", "risk", "TestWeightOfReports"},
 	"weighing: an authority is no claim": {"risk/weigh.go",
 		"w.Authority || v.hub && v.origin.Kind == OriginAuthority", "w.Authority || v.origin.Kind == OriginAuthority", "risk", "TestWeightOfReports"},
 	"weighing: who is mostly wrong confirms nobody": {"risk/weigh.go",
