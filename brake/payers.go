@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/risknet/risknet/internal/hugepages"
+	"github.com/risknet/risknet/internal/prefetch"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -53,6 +54,12 @@ func (p *Payers) locate(key uint64) (bucket []uint32, fingerprint uint32) {
 	buckets := uint64(len(p.fingerprints) / bucketSize)
 	first := (key >> 32) * buckets >> 32 * bucketSize
 	return p.fingerprints[first : first+bucketSize], max(uint32(key), 1)
+}
+
+// Prefetch starts to load the memory that Add and Has need for a key.
+func (p *Payers) Prefetch(key uint64) {
+	bucket, _ := p.locate(key)
+	prefetch.Line(&bucket[0])
 }
 
 // Add adds a payer.

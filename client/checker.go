@@ -285,7 +285,7 @@ var errTooMany = bilingual.Errorf("节点繁忙，请稍后重试", "the node ha
 func (run *checkRun) session(ctx context.Context, conn grpc.ClientConnInterface) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := apiv1.NewChecksClient(conn).CheckStream(ctx)
+	stream, err := apiv1.NewChecksClient(conn).CheckStream(withShortAnswers(ctx))
 	if err != nil {
 		return err
 	}
@@ -353,6 +353,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, b *batch) er
 		if err != nil {
 			return streamEndError(err)
 		}
+		out.RestoreShortAnswers()
 		if len(out.Checks) != len(b.questions) {
 			return status.Errorf(codes.Internal, "the node has sent %d answers to %d requests; use the same version for client and node", len(out.Checks), len(b.questions))
 		}

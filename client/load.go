@@ -238,7 +238,7 @@ func streamLoad(ctx context.Context, p *pace, c *caller) {
 func oneStream(ctx context.Context, p *pace, c *caller) error {
 	inner, cancel := draining(ctx)
 	defer cancel()
-	stream, err := c.conn.NewStream(inner, &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadOption)
+	stream, err := c.conn.NewStream(withShortAnswers(inner), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadOption)
 	if err != nil {
 		c.lost(err, 1)
 		return err

@@ -38,10 +38,11 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 type loadAnswer struct {
 	unary                 bool
 	checks, errs, refused int
+	hasRoot               bool // short answers have the root of an earlier answer in the message
 }
 
 func (a *loadAnswer) read(data []byte) error {
-	a.checks, a.errs, a.refused = 0, 0, 0
+	a.checks, a.errs, a.refused, a.hasRoot = 0, 0, 0, false
 	if a.unary {
 		return a.one(data)
 	}
@@ -59,13 +60,13 @@ var errSkipped = errors.New("what follows is not looked at")
 // one reads a CheckResponse; the numbers are those of check.proto. A node writes the fields in
 // the order of their numbers.
 func (a *loadAnswer) one(data []byte) error {
-	var advice, root, failed, refused bool
+	var advice, failed, refused bool
 	err := eachField(data, func(number protowire.Number, value []byte) error {
 		switch number {
 		case 1:
 			advice = len(value) > 0
 		case 8:
-			root = len(value) == 32
+			a.hasRoot = len(value) == 32
 		case 13:
 			failed = len(value) > 0
 		case 17: // when to ask again
@@ -83,7 +84,7 @@ func (a *loadAnswer) one(data []byte) error {
 	switch {
 	case failed && refused:
 		a.refused++
-	case failed || !advice || !root:
+	case failed || !advice || !a.hasRoot:
 		a.errs++
 	}
 	return err

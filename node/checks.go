@@ -23,6 +23,7 @@ func (n *Node) newChecks() *serving.Service {
 		IsServed:   n.access.isServed,
 		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) },
 		Record:     recorder(n.features.lookback, n.rules.brake, n.features.links),
+		Prefetch:   n.rules.brake.PrefetchPayer,
 		Unrecorded: n.features.lookback.CountDropped,
 		Payments:   n.features.usual,
 

@@ -125,6 +125,14 @@ func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	}
 }
 
+// PrefetchPayer is called before a check. It starts to load the memory that CountPayment and LearnPayer need
+// afterwards. Waiting for that memory would take a tenth of the time of a check.
+func (k *Keeper) PrefetchPayer(q *check.Query) {
+	if k != nil {
+		k.payers.prefetch(q)
+	}
+}
+
 // LearnPayer remembers the payer of an allowed payment. It is called from the check's goroutine.
 func (k *Keeper) LearnPayer(q *check.Query) {
 	if k != nil {

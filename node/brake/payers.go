@@ -68,6 +68,19 @@ func subjectKey(s *check.Subject) uint64 {
 	return brake.KeyOf(s.Asked[0].Kind, &s.Asked[0].Token)
 }
 
+// prefetch starts to load the memory that add and has need for the payer of a payment.
+func (p *payers) prefetch(q *check.Query) {
+	payer := q.PayerIndex()
+	if payer < 0 {
+		return
+	}
+	key := subjectKey(&q.Subjects[payer])
+	p.known.Load().Prefetch(key)
+	if firstDay := p.firstDay.Load(); firstDay != nil {
+		firstDay.Prefetch(key)
+	}
+}
+
 // add remembers the payer of a payment.
 func (p *payers) add(q *check.Query) {
 	payer := q.PayerIndex()

@@ -61,6 +61,9 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		if err := s.fillQuery(scratch, keys); err != nil {
 			return err
 		}
+		if s.config.Prefetch != nil {
+			s.config.Prefetch(&scratch.query)
+		}
 		if err := s.checker.Check(&scratch.query, &scratch.verdict); errors.Is(err, check.ErrEmpty) {
 			return ErrNoState
 		} else if err != nil {

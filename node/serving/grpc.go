@@ -93,6 +93,12 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 // the node cannot answer, for example because it has not reached min_size, or if the caller has stopped
 // waiting.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
+	return s.answerBatch(ctx, request, caller, false, response)
+}
+
+// answerBatch is Batch. If isShort is true, it writes short answers; see [apiv1.ShortAnswersHeader].
+func (s *Service) answerBatch(ctx context.Context, request []byte, caller identity.Identity, isShort bool, response *wire.RawResponse) (count int, err error) {
+	var shortener answerShortener
 	started := time.Now()
 	response.Data = response.Data[:0]
 	scratch := s.takeScratch(caller)
@@ -122,6 +128,8 @@ func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Ide
 			failure := status.Convert(err)
 			scratch.reply.message.Reset()
 			scratch.reply.message.Error, scratch.reply.message.ErrorCode = failure.Message(), uint32(failure.Code())
+		} else if isShort {
+			shortener.shorten(&scratch.reply)
 		}
 		response.Add(&scratch.reply.message)
 	}

@@ -35,6 +35,8 @@ type Config struct {
 	// Record records an answer in the journal, which is needed to find payments whose payee is listed
 	// later. It reports whether the answer was dropped. Record must copy the data that it needs later.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
+	// Prefetch is called before a check. It can start to load memory that Record will need. It may be nil.
+	Prefetch func(*check.Query)
 	// Unrecorded is called after a request if Record has dropped answers, with their number.
 	Unrecorded func(uint64)
 	// Payments counts payments. It may be nil.

@@ -144,6 +144,7 @@ func (s *Service) serve(stream interface {
 	SendMsg(m any) error
 }) error {
 	caller, response, lastChecks := s.config.CallerOf(stream.Context()), &wire.RawResponse{}, 1
+	isShort := wantsShortAnswers(stream.Context())
 	queue := newStreamQueue(stream, s.load)
 	defer close(queue.handlerDone)
 	for {
@@ -158,7 +159,7 @@ func (s *Service) serve(stream interface {
 		if queue.isTooLate(m, lastChecks) {
 			err = s.load.refuse(m.Data, response)
 		} else {
-			lastChecks, err = s.Batch(stream.Context(), m.Data, caller, response)
+			lastChecks, err = s.answerBatch(stream.Context(), m.Data, caller, isShort, response)
 		}
 		m.release()
 		if err != nil {

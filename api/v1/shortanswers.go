@@ -1,0 +1,20 @@
+package apiv1
+
+// ShortAnswersHeader is the key of the gRPC metadata with which a caller of CheckStream asks for
+// short answers. Its value does not matter. An answer then lacks root and rules_hash if they are the
+// same as in the last answer of the same message that has them. Older nodes ignore the header.
+const ShortAnswersHeader = "risknet-short-answers"
+
+// RestoreShortAnswers fills in the fields that short answers leave out; see [ShortAnswersHeader]. The
+// answers then share the memory of these fields.
+func (m *CheckBatchResponse) RestoreShortAnswers() {
+	var lastFull *CheckResponse
+	for _, answer := range m.Checks {
+		switch {
+		case len(answer.Root) > 0:
+			lastFull = answer
+		case answer.Advice != "" && lastFull != nil: // an error has no advice
+			answer.Root, answer.RulesHash = lastFull.Root, lastFull.RulesHash
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package serving
+
+import (
+	"context"
+
+	"google.golang.org/grpc/metadata"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+)
+
+// wantsShortAnswers reports whether a caller has sent [apiv1.ShortAnswersHeader].
+func wantsShortAnswers(ctx context.Context) bool {
+	return len(metadata.ValueFromIncomingContext(ctx, apiv1.ShortAnswersHeader)) > 0
+}
+
+// answerShortener removes repeated hashes from the answers of one message. They are half of the bytes
+// of an ordinary answer.
+type answerShortener struct {
+	root, rulesHash risk.Hash // of the last answer that was sent with its hashes
+}
+
+func (s *answerShortener) shorten(r *reply) {
+	if r.root == s.root && r.rulesHash == s.rulesHash {
+		r.message.Root, r.message.RulesHash = nil, nil
+		return
+	}
+	s.root, s.rulesHash = r.root, r.rulesHash
+}
