@@ -87,8 +87,8 @@ func (c *Console) newAnswerView(v *visit, response *apiv1.CheckResponse, subject
 		if r.Subject != nil {
 			reason.About = subjectName(*r.Subject)
 		}
-		// A braked rule ran with its definition from the previous set, so this set's condition
-		// would mislead.
+		// A braked rule is one that the node rolled back locally. It ran as defined in the previous
+		// rule set, so showing its condition from this set would be misleading.
 		if rule := set[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
 			reason.When = rule.When
 		}
@@ -118,7 +118,8 @@ func (l locale) settlementText(response *apiv1.CheckResponse) string {
 	return l.format(explain.Say("Settlement: %[1]s.", "资金结算：%[1]s。", explain.Settlement(response.Settlement, until)))
 }
 
-// ruleRank orders rules for display: failed rules first, then matching rules, then the rest.
+// ruleRank orders rules for display: first the rules that had an error, then those that matched,
+// then the rest.
 func ruleRank(r ruleView) int {
 	switch {
 	case r.Error != "":

@@ -28,8 +28,9 @@ func (b *backgroundValue[T]) isRefreshing() bool {
 }
 
 // refresh calls get in the background, unless get is already running or the cached result is
-// younger than maxAge. spawn must run its argument in a goroutine. The returned function waits for
-// get up to the given timeout, then returns the cached result and the time it was read.
+// younger than maxAge. If get fails, the cached result is kept. spawn must run its argument in a
+// goroutine. The returned function waits for get up to the given timeout, then returns the cached
+// result and the time it was read.
 func (b *backgroundValue[T]) refresh(maxAge time.Duration, spawn func(func()), get func() (T, error)) func(time.Duration) (T, int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

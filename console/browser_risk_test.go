@@ -55,7 +55,7 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 
 func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 	n, _ := startRealNodes(t)
-	for _, tc := range []struct{ language, phones, trial, formErr, done string }{
+	for _, tc := range []struct{ language, phones, trial, wantErr, done string }{
 		{"en", "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n", "Would be listed", "has no country code", "The report is done"},
 		{"zh-CN", "手机号,备注\n13900139001,团伙\nabc,\n13900139002,\n12,\n", "可报送", "缺少国家代码", "报送完成"},
 	} {
@@ -71,7 +71,7 @@ func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 			phone.run(chromedp.SetUploadFiles(chromedp.CSS("#file"), []string{file}))
 			phone.focusElement("main form > p button")
 			phone.pressKeys(kb.Enter)
-			phone.checkPage("trial", "main table", tc.trial, tc.formErr)
+			phone.checkPage("trial", "main table", tc.trial, tc.wantErr)
 			phone.focusElement("main form button")
 			phone.pressKeys(kb.Enter)
 			phone.checkPage("reported", ".notice.good", tc.done)

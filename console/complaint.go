@@ -273,7 +273,8 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 }
 
 // errorCountText states how many errors the network will count against the reporter. The count is
-// n, or n-1 if the complaint concedes that the listing was correct when it was reported.
+// n. It is n-1 if the ground is risk.Cured, because the listing was then correct when it was
+// reported.
 func (l locale) errorCountText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.Cured.String() {
 		n--

@@ -92,7 +92,7 @@ func (l locale) lookupLabel(labels []field, name string) string {
 type complaintRow struct {
 	ID, Listing, Ground, State, Reporter string
 	Next                                 string // whose turn it is; empty if the complaint is closed
-	Left                                 string // time left; if closed, how late the last answer was
+	Left                                 string // time left or, if closed, the last answer's delay
 	Due                                  string
 	DueMS                                int64
 	Late                                 bool
@@ -230,14 +230,15 @@ func closedStates() (states []string) {
 }
 
 // readComplaints returns the complaints of the selected view. Open complaints are sorted by
-// deadline, with this institution's turn first. Closed complaints are sorted newest first.
+// deadline, except that those awaiting this institution's answer come first. Closed complaints are
+// sorted newest first.
 func (h *complaintHandlers) readComplaints(v *visit) (rows []complaintRow, isPartial bool, err error) {
 	ownReporter := h.node.Profile().Reporter
 	filters := []*apiv1.ListComplaintsRequest{{}}
 	isMember := h.role() == roleMember
 	switch v.URL.Query().Get("view") {
 	case "":
-		if isMember { // against our listings, or ours and awaiting papers
+		if isMember { // against our listings, or filed by us and awaiting papers
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
 		}
 	case "all":

@@ -197,7 +197,7 @@ func TestBadInputIsExplainedAndStaysInForm(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{answer: &apiv1.CheckResponse{Advice: "allow"}}}
 	web := openConsole(t, node, "")
 	for _, tc := range []struct {
-		name, formErr string
+		name, wantErr string
 		fields        []string
 	}{
 		{"no subject", "subject: is missing", []string{"transaction_id", "T-7"}},
@@ -205,7 +205,7 @@ func TestBadInputIsExplainedAndStaysInForm(t *testing.T) {
 		{"an invalid category code", "“Merchant category code”: ", []string{"transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid identifier", "ip: ", []string{"transaction_id", "T-7", "kind", "ip", "value", "nowhere"}},
 	} {
-		t.Run(tc.name, func(t *testing.T) { wantTexts(t, web.post(400, "ask", tc.fields...), tc.formErr, `value="T-7"`) })
+		t.Run(tc.name, func(t *testing.T) { wantTexts(t, web.post(400, "ask", tc.fields...), tc.wantErr, `value="T-7"`) })
 	}
 	if node.checkCount != 0 {
 		t.Errorf("unexpected number of checks: %d", node.checkCount)

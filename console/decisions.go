@@ -48,7 +48,7 @@ func (p *decisionsView) FilledFields() (n int) {
 
 type decisionRow struct {
 	ID, Advice, Transaction, Amount, Currency, Phase, Why string
-	Authorized, Found                                     string // authorization result; latest later outcome
+	Authorized, Found                                     string // authorization result; latest outcome after it
 	AtMS                                                  int64
 }
 

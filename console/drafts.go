@@ -35,7 +35,7 @@ type draftRow struct {
 type signerView struct {
 	Key      string
 	Mine     bool // the key is in this profile
-	IsOwnKey bool // the key is the profile's first, the user's own
+	IsOwnKey bool // the user's own key, which is the profile's first
 }
 
 type draftsView struct {

@@ -19,7 +19,7 @@ type entryKind struct {
 	button          phrase        // text of the button
 	defaultDeadline time.Duration // default deadline for entries that have none
 	hasOwnRows      bool          // list the first few entries individually
-	isUrgent        bool          // money can still be held back
+	isUrgent        bool          // must be handled promptly; no page reads this
 }
 
 // phrase is a text in English and Chinese.

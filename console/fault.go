@@ -58,7 +58,8 @@ func (l locale) explainError(err error) *errorView {
 	return view
 }
 
-// explainCallError is like explainError, but adds no hints for invalid form fields.
+// explainCallError prepares err for display, and returns nil if err is nil. On Chinese pages, it
+// translates texts found in the catalogue, and adds a hint for a failed call or a refused command.
 func (l locale) explainCallError(err error) *errorView {
 	if err == nil {
 		return nil

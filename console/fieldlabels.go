@@ -91,7 +91,7 @@ func (v *visit) replaceFieldNames(page []byte) []byte {
 		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // as a second paragraph, left as is
+		hasEnglishSentence := v.chinese && bytes.Contains(message, []byte("</p><p>")) // the English original is left unchanged
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)

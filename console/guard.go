@@ -111,8 +111,8 @@ func (g *guard) isAdmitted(r *http.Request) bool {
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
 // redeemLink redeems a one-time link and sets the cookie. The link may have been clicked on another
-// site, and browsers withhold SameSite=Strict cookies after a cross-site redirect. So open responds
-// with a page that refreshes to the target instead of redirecting.
+// site, and browsers withhold SameSite=Strict cookies after a cross-site redirect. redeemLink
+// therefore does not redirect. It responds with a page that refreshes to the target.
 func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	g.mu.Lock()
 	page, ok := g.unusedLinks[key]

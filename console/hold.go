@@ -45,7 +45,7 @@ type holdView struct {
 	Number   string // the merchant's raw identifier, if still in memory
 	Listed   bool   // the merchant was listed when the payment was checked
 
-	GroupPage string // page of its group; empty if it has none
+	GroupPage string // URL of the holds requested with it, or empty
 }
 
 // partnerStep is one message exchanged about a hold or a warning.

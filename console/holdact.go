@@ -152,8 +152,8 @@ func (c *Console) changeHold(v *visit, h *apiv1.Hold, act string, formValue func
 
 func (c *Console) answerHold(v *visit, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
 	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
-	if readCount, err := strconv.ParseUint(v.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
-		request.Said = uint32(readCount)
+	if seenCount, err := strconv.ParseUint(v.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
+		request.Said = uint32(seenCount)
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
 		return errNoReason

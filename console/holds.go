@@ -195,9 +195,10 @@ var errHoldKind = newPageError("没有这种筛选方式，请在页面上选择
 
 func (c *Console) holdsPage(v *visit) error { return c.showHolds(v, url.Values{}, nil) }
 
-// showHolds shows the list of holds. groupFault is the error of an answer to a group, whose form still has the person's
-// entries.
-func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error {
+// showHolds renders the list of holds. Holds that were requested together form a group, and can be
+// answered with one form. If that answer failed, groupErr is the error and values holds the user's
+// input.
+func (c *Console) showHolds(v *visit, values url.Values, groupErr error) error {
 	query := v.URL.Query()
 	page := &holdsView{CanAsk: c.canWrite(), Filtered: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), Sheet: pageURL("holds.csv", query)}
 	var err error
@@ -220,7 +221,7 @@ func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error
 	if err == nil {
 		list = list[page.from:page.to]
 	}
-	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page has only the buttons for all orders
+	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page opens no hold by default
 		page.Open, err = c.openHold(v, query.Get("open"), list)
 	}
 	if err == nil {
@@ -229,8 +230,8 @@ func (c *Console) showHolds(v *visit, values url.Values, groupFault error) error
 	status := http.StatusOK
 	if err != nil {
 		status, page.Fault, list = httpStatus(err), v.explainError(err), nil
-	} else if groupFault != nil {
-		status, page.Fault = httpStatus(groupFault), v.explainError(groupFault)
+	} else if groupErr != nil {
+		status, page.Fault = httpStatus(groupErr), v.explainError(groupErr)
 	}
 	for _, h := range list {
 		query.Set("open", h.Id)

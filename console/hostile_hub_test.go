@@ -57,8 +57,8 @@ func newDraft(t *testing.T, node *fakeNode, params risk.Params, comment string) 
 	return draftedErr.Draft
 }
 
-// hostileHub returns a node with [hostile] in every externally supplied text on the hub's pages,
-// and a draft.
+// hostileHub returns a node and a draft for the hub's pages. Every externally supplied text is
+// [hostile].
 func hostileHub(t *testing.T) (*fakeNode, *client.CommandDraft) {
 	node := hostileNode()
 	node.sets = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: hostile}, {Version: 2, State: "published"}}}

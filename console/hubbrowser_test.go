@@ -17,9 +17,9 @@ import (
 )
 
 // openPage opens a console page through a new link.
-func (phone *phoneBrowser) openPage(tc *console.Console, page string) *phoneBrowser {
+func (phone *phoneBrowser) openPage(c *console.Console, page string) *phoneBrowser {
 	phone.t.Helper()
-	phone.run(chromedp.Navigate(tc.Link(page)))
+	phone.run(chromedp.Navigate(c.Link(page)))
 	return phone
 }
 

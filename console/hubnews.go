@@ -82,7 +82,7 @@ func (v *visit) hubNews(page *todayView, yesterday *dayTotals, lastDay *newestEn
 		}
 	}
 	outageParts, usualParts := v.outageNews(page.nodes, since), v.ruleNews(categories)
-	if len(outageParts) == 0 { // past outages may be unknown, so claim only "now"
+	if len(outageParts) == 0 { // says "now", as earlier outages may be unknown
 		usualParts = slices.Insert(usualParts, 0, newsPart{Text: v.either("all nodes answer now", "目前所有节点均正常应答"), Link: v.link("network")})
 	}
 	unusualParts := slices.Concat(outageParts, v.largeReportNews(lastDay),

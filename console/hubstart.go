@@ -107,7 +107,7 @@ const restartPeriod = 2 * time.Minute
 func (v *visit) hubRows(tasks *hubTasks) (rows []waitingRow) {
 	if down := tasks.downNodes; len(down) > 0 {
 		row := todo{Kind: v.either("Node", "节点"), Due: v.either("now", "立即"), Link: v.link("network"), Do: v.withCount(lookButton, 0), Details: []string{down[0].Name, v.either("Call its operator", "请联系其运维")}}
-		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 if only just noticed
+		if since := down[0].SilentMS; since == 0 || v.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means it was only just noticed
 			row.Details[1] = v.either("It may be restarting", "可能正在重启")
 		}
 		if since := v.downSinceText(&down[0]); since != "" {

@@ -77,7 +77,7 @@ type inboxEntry struct {
 	Ended                   string // how the complaint, request, hold or warning ended
 	TellsOthers             bool   // the action taken is shared with other institutions
 	CanTakeOver             bool   // a colleague has claimed the entry
-	Waits                   bool   // closes only when the partner is answered
+	Waits                   bool   // closes only after an answer or a decision
 	Words                   []string
 	LinkChoices             []option // buttons that decide whether a merchant belongs to a case
 	Undo                    string   // shell command that withdraws the listings
@@ -143,7 +143,7 @@ func (c *Console) showInbox(v *visit, status int, page *inboxView) error {
 		switch {
 		case e.Partner != "":
 			v.fillPartnerTexts(&row)
-		case explain.IsAboutComplaintHolds(e): // its words say how the complaint has ended
+		case explain.IsAboutComplaintHolds(e): // row.Words already states the outcome
 		case e.Product != "":
 			row.Ended = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + v.word(e.Outcome))
 		case e.Outcome != "":
@@ -178,7 +178,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return pageURL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
 	case e.Complaint != "":
 		return "complaints/" + e.Complaint
-	case e.What == "payments_passed" && e.UndoTo > 0: // covers a whole import
+	case e.What == "payments_passed" && e.UndoTo > 0: // the entry is about a whole import
 		return "alerts"
 	case e.What == "payments_passed":
 		return "alerts/" + e.Listing

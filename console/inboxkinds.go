@@ -76,7 +76,7 @@ func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
 }
 
 // hubTasksOutsideInbox returns rows for the hub's tasks that are not inbox entries, and the number
-// of those tasks. They are unsigned drafts and unresponsive nodes.
+// of those tasks. The tasks are drafts to sign and nodes that do not answer.
 func (c *Console) hubTasksOutsideInbox(v *visit) ([]todo, int) {
 	waitForStatus := c.startReadingNodes(time.Minute)
 	var tasks hubTasks

@@ -10,7 +10,7 @@ import (
 )
 
 // The user can work through one kind of entry without reselecting the filter each time.
-func TestInboxKeepsFilterAfterEntryIsSettled(t *testing.T) {
+func TestInboxKeepsFilterAfterEntryIsClosed(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox?what=payments_passed")
 	page := web.get(200, "inbox?what=payments_passed")
 	const action = "/inbox/passed?what=payments_passed"
@@ -34,8 +34,8 @@ func TestInboxHasAllEntriesByKindAndPage(t *testing.T) {
 	wantTexts(t, web.get(200, "inbox?what=hold_asked"), "Hold the money of 1,000 orders")
 }
 
-// Each menu entry shows the number of tasks under it. Entries that only need a look count under
-// Today alone.
+// Each menu entry shows the number of tasks under it. Inbox entries that only need a look are
+// counted under Today and nowhere else.
 func TestMenuCountsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, "rules")
@@ -52,7 +52,7 @@ func TestMenuCountsTasks(t *testing.T) {
 }
 
 // Drafts and unresponsive nodes count as hub tasks, although they are not inbox entries.
-func TestHubMenuCountsSignaturesAndSilentNodes(t *testing.T) {
+func TestHubMenuCountsDraftsAndDownNodes(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets, node.source = &apiv1.RuleSetsResponse{Active: 1, Running: 1, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}}}, []byte(hostileRules)
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "bank", Role: "down"}}}

@@ -11,11 +11,12 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// maxInspectionsBytes limits an uploaded file of merchant inspections, in bytes. The limit is low
-// because the request blocks until the file is processed.
 const (
+	// maxInspectionsBytes limits an uploaded file of merchant inspections, in bytes. The limit is
+	// low because the request blocks until the file is processed.
 	maxInspectionsBytes = 8 << 20
-	inspections         = "inspections"
+	// inspections is the path of the page that accepts the file.
+	inspections = "inspections"
 )
 
 // maxInspectionRejects limits how many rejected lines the page shows.

@@ -74,7 +74,7 @@ func (c *Console) showInstitution(v *visit, formErr error) error {
 		page.Missing, page.Steps = "", nil
 	}
 	next := stage.Next()
-	if stage == risk.StageSuspended { // the network accepts only the previous stage
+	if stage == risk.StageSuspended { // only a return to the previous stage succeeds
 		next = append(next, risk.StageLive, risk.StageQuarantined)
 	}
 	for _, to := range next {

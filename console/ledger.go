@@ -53,7 +53,7 @@ func (p *ledgerView) HasFilter() bool {
 type ledgerRow struct {
 	entryRow
 	Refused  bool
-	Verified int64 // verification time; set in the newest verified row
+	Verified int64 // in Unix ms; set only in the newest verified row
 }
 
 func ledgerForm() []field {
@@ -251,8 +251,8 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 }
 
 // entriesByDay returns a chart of ledger entries per day. since is the result of startCountingDays.
-// isComplete is false while counting is still under way. The rows matter more than the chart, so it
-// does not wait for the first count of a long ledger.
+// isComplete is false while counting is still under way. The rows matter more than the chart, so
+// entriesByDay does not wait while a long ledger is counted for the first time.
 func (h *auditHandlers) entriesByDay(v *visit, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
 	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
 	if counts.hasOldest || ledgerSize <= 2*bundleLeaves {

@@ -57,7 +57,8 @@ func (l locale) word(name string) string {
 	return l.term(name)
 }
 
-// term is like word, but keeps the protocol term in English. Use it when quoting rules or commands.
+// term is like word, except that English pages show the protocol term itself, with spaces for
+// underscores. Use term when quoting rules or commands.
 func (l locale) term(name string) string {
 	if l.chinese && chineseWords[name] != "" {
 		return chineseWords[name]

@@ -98,7 +98,8 @@ const networkCountsMaxAge = 5 * time.Minute
 
 // startNetworkCounts starts counting a month's checks, listings and other network records in the
 // background, because that can take seconds. The returned function waits for the counts up to a
-// timeout. After an error the counts are empty.
+// timeout. It also returns the time of counting, which is zero while the first count is running.
+// After an error the counts are empty.
 func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.Known, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {

@@ -45,7 +45,7 @@ func TestUnreachableNetworkShowsError(t *testing.T) {
 	wantTexts(t, web.get(502, "network?lang=zh-CN"), "节点暂时无法应答", "127.0.0.1:1 cannot answer")
 }
 
-func TestSilentNodeKeepsItsLastValues(t *testing.T) {
+func TestDownNodeShowsItsLastStatus(t *testing.T) {
 	row := &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Size: 41, Root: []byte{0xab, 0xcd}, CertificateExpiresAtMs: time.Now().AddDate(1, 0, 0).UnixMilli()}
 	node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}}}
 	web := openConsole(t, node, "network")

@@ -13,7 +13,7 @@ var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_end
 // hubNoticeKinds are notices only at the hub, because the hub made these changes itself.
 var hubNoticeKinds = []string{"rules_changed", "partner_suspended", "partner_exited", "partner_resumed"}
 
-// noticeFilter is the query parameter that makes the inbox show notices.
+// noticeFilter is the value of the "what" query parameter that makes the inbox show notices.
 const noticeFilter = "notices"
 
 func (c *Console) isNotice(e *apiv1.InboxEntry) bool {

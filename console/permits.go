@@ -169,21 +169,21 @@ func (c *Console) requestPermit(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm
 	}
-	hubNode := ""
+	nodeName := ""
 	code, err := c.parseAcquirer(v, v.PostForm)
 	if err == nil {
-		hubNode, err = c.node.AskPermit(v.Context(), v.PostForm.Get("product"), code)
+		nodeName, err = c.node.AskPermit(v.Context(), v.PostForm.Get("product"), code)
 	}
 	if err != nil {
 		return c.showPermits(v, v.PostForm, err)
 	}
-	return v.redirect(pageURL("permits", url.Values{"asked": {hubNode}}))
+	return v.redirect(pageURL("permits", url.Values{"asked": {nodeName}}))
 }
 
 // openProductWarnings warns about products that an institution could still use after being
 // suspended.
 func (c *Console) openProductWarnings(v *visit, reporter string) ([]string, error) {
-	opening, _ := c.findOpening(v, reporter) // on error, the name and so the code are unknown
+	opening, _ := c.findOpening(v, reporter) // on error, the code is treated as unknown
 	code, products, err := client.PermittedProducts(v.Context(), c.node, opening.Name)
 	switch {
 	case err != nil || len(products) == 0:

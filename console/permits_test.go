@@ -104,7 +104,7 @@ func signHubCommand(t *testing.T, web *webClient, page string, fields ...string)
 	return web.post(200, page, append(fields, "read", commandHash(t, web.post(200, page, fields...)))...)
 }
 
-func TestChangedOrderIsNotSigned(t *testing.T) {
+func TestChangedHubCommandIsNotSigned(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	web := openConsole(t, node, "")
 	refuseForm := []string{"act", "refuse", "product", "app", "acquirer", "0103"}

@@ -9,7 +9,7 @@ import (
 )
 
 // The user can claim an entry on the page that it links to, and stays on that page.
-func TestEntryCanBeTakenOnPageOfItsSubject(t *testing.T) {
+func TestEntryCanBeClaimedOnLinkedPage(t *testing.T) {
 	node := acquirerNode()
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "new", DueMs: time.Now().Add(time.Hour).UnixMilli()}}
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID

@@ -137,7 +137,7 @@ func TestOwnListingsCanBeReadNewestFirst(t *testing.T) {
 	wantTexts(t, web.get(200, "listings?view=ending"), `view=newest">Newest reports`)
 }
 
-func TestTheHubReadsTheReportsOfAnInstitution(t *testing.T) {
+func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
 	older, newer := currentListing(), currentListing()
 	newer.Id, newer.ReportedAtMs = "52.0", older.ReportedAtMs+1
 	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}

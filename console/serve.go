@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Serve handles requests until ctx is done. It then lets running requests finish briefly and
-// cancels background tasks such as imports.
+// Serve handles requests until ctx is done. It then waits briefly for running requests to finish,
+// and cancels background tasks such as imports.
 func (c *Console) Serve(ctx context.Context, listener net.Listener) error {
 	defer c.tasks.shutdown()
 	defer c.reports.closeFiles() // closing the files stops the tasks that read them

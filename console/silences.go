@@ -15,7 +15,7 @@ import (
 // outages.
 const statusInterval = 30 * time.Second
 
-// outage is an outage: a period in which a node did not answer.
+// outage is a period in which a node did not answer.
 type outage struct {
 	from, last   int64 // first and last failed poll, in Unix ms
 	until        int64 // first successful poll afterwards; 0 if still down

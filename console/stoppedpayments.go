@@ -185,8 +185,9 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 // Thresholds above which the start page says "most" and "nearly all".
 const majority, largeMajority = 0.5, 0.8
 
-// commonReason describes the payee or reason that dominates the hour starting at hour, or returns
-// "" if none does. Only the hour at s.unusualHourStart was analysed, so all other hours yield "".
+// commonReason describes the payee or reason that dominates an hour, or returns "" if none does.
+// The argument hour is the start of that hour in Unix ms. Only the hour at s.unusualHourStart was
+// analysed, so all other hours yield "".
 func (s *stoppedSummary) commonReason(l locale, hour int64) string {
 	if s == nil || s.unusualHourStart != hour {
 		return ""

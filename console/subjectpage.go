@@ -144,7 +144,8 @@ func (l locale) tierText(tier uint32) string {
 }
 
 // findSecondReport returns the oldest listing that comes from a second institution, or nil. It
-// considers only listings for which isSuspectInForce is true.
+// considers only listings for which isSuspectInForce is true. The listings must be sorted newest
+// first.
 func findSecondReport(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
 	for _, listing := range slices.Backward(listings) { // oldest first

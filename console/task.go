@@ -63,7 +63,7 @@ func newTaskSet() taskSet {
 	return taskSet{context: ctx, stop: stop, running: &sync.WaitGroup{}, mu: &sync.Mutex{}}
 }
 
-// start runs work in the background and returns the task's number for [tasks.get].
+// start runs work in the background and returns the task's number for [taskSet.get].
 func (s *taskSet) start(work func(ctx context.Context, t *task) (any, error)) (number int) {
 	t := &task{done: make(chan struct{})}
 	s.running.Go(func() {

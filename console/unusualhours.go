@@ -57,7 +57,7 @@ func (p *pastHours) hasBaseline() bool {
 	return p.oldestMs != 0 && p.baselineReadyAt() <= p.startMs+displayedHours*hourMillis
 }
 
-// sum totals the first hours of the displayed period, shifted back by daysEarlier days.
+// sum totals the given number of hours, starting daysEarlier days before the first displayed hour.
 func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
 	for i := range hours {
@@ -71,9 +71,9 @@ func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 // unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
 	start         int64
-	hasTooFew     bool   // too few payments arrived, rather than too many stopped
-	payments      uint64 // arrived if hasTooFew, otherwise stopped
-	usualPayments uint64 // the baseline: fewest arrived, or most stopped
+	hasTooFew     bool   // true: too few checked; false: too many stopped
+	payments      uint64 // checked payments if hasTooFew, else stopped ones
+	usualPayments uint64 // baseline minimum if hasTooFew, else maximum
 }
 
 // unusualHours returns the unusual hours, worst first. Each hour is compared with the same time on
@@ -81,6 +81,9 @@ type unusualHour struct {
 //
 // - It has over twice as many stopped payments as any hour within ±1 hour on those days.
 // - It has under half as many payments as the same hour on every one of those days.
+//
+// Small numbers are ignored; see minExcess and minUsualPayments. The second case does not apply to
+// the current hour, which is incomplete.
 func (p *pastHours) unusualHours() (unusual []unusualHour) {
 	if !p.hasBaseline() {
 		return nil

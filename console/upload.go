@@ -15,7 +15,7 @@ const (
 	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number
 	// and a note, take about half of that.
 	maxUploadBytes = 256 << 20
-	// uploadPage is the only page that accepts files this large.
+	// uploadPage is the page to which maxUploadBytes applies.
 	uploadPage = "report"
 )
 

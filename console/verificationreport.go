@@ -45,9 +45,9 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 const auditSessionPeriod = time.Hour
 
 // previousSession returns the ledger size and end time of the last successful verification before
-// the auditor's current session. News is shown from that point, so verifying again does not clear
-// it. If all verifications belong to this session, previousSession returns the oldest. It returns
-// zeros if r is not a successful verification.
+// the auditor's current session. The page summarizes the entries added since then, so verifying
+// again does not clear the summary. If all verifications belong to this session, previousSession
+// returns the oldest. It returns zeros if r is not a successful verification.
 func (r *verificationReport) previousSession(now time.Time) (size uint64, endedMs int64) {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return 0, 0

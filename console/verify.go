@@ -250,7 +250,7 @@ func (h *auditHandlers) verifyCSV(v *visit) error {
 	return v.sendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
 }
 
-// sendEvidence serves an evidence file. Anyone who knows the network's id can verify it.
+// sendEvidence serves an evidence file. Anyone who knows the network's id can verify the evidence.
 func (h *auditHandlers) sendEvidence(v *visit) error {
 	report, err := h.lastReport()
 	if err != nil {

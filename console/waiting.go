@@ -31,8 +31,9 @@ type waitingRow struct {
 	deadline, createdMs int64
 }
 
-// entryDeadline returns an inbox entry's deadline, or zero if it has none. For some entries about
-// holds, DueMs is merely the end of the hold and not a deadline for the user, unless that end is near.
+// entryDeadline returns an inbox entry's deadline, or zero if it has none. In entries about holds,
+// DueMs can be merely the end of the hold. It counts as a deadline only for the kinds of entries
+// that ask the user to act by then.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
