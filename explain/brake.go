@@ -2,16 +2,15 @@ package explain
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// BrakedRules explains why some rules of an answer come from the previous rule set: the brake of
-// this node has replaced the new versions, because they stopped too many good payments.
+// BrakedRules explains why an answer used the previous version of some rules. A node reverts
+// ("brakes") new rules automatically if they stop too many good payments.
 func BrakedRules(rules []string) Text {
 	return Say("these rules run as in the previous rule set at this node, because the new one stopped too many good payments: %[1]s",
 		"新规则集拦截的正常交易过多，以下规则在本节点已退回上一版：%[1]s", ruleList(rules))
 }
 
-// explainBraked explains an inbox entry about rules that run in their previous version. An entry
-// rules_braked is about the reader's own nodes, and an entry members_braked is about the nodes of
-// other institutions.
+// explainBraked explains an inbox entry about reverted rules. A "rules_braked" entry concerns the
+// reader's nodes, and a "members_braked" entry concerns other institutions.
 func explainBraked(e *apiv1.InboxEntry) []Text {
 	if e.What == "members_braked" {
 		return []Text{Say("these rules run as in the previous rule set at %[1]s: %[2]s", "%[1]s已将以下规则退回上一版：%[2]s", countText(int(e.Count), "institution", "家机构"), ruleList(e.Rules)),
@@ -22,7 +21,7 @@ func explainBraked(e *apiv1.InboxEntry) []Text {
 		Say("for the counts, run risknet rules brake", "统计数据见 risknet rules brake")}
 }
 
-// ruleList returns a list of rule ids, which are not translated.
+// ruleList converts rule ids to a commaList. The ids are not translated.
 func ruleList(rules []string) (list commaList) {
 	for _, id := range rules {
 		list = append(list, id)

@@ -20,8 +20,8 @@ type Node interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)
 	Policy(ctx context.Context) (*risk.Policy, error)
-	// Lives returns for how many days listings can be in force, by risk code. All codes that are
-	// not in lives have the limit others.
+	// Lives returns the maximum lifetime of listings in days, by risk code. The limit in others
+	// applies to all remaining codes.
 	Lives(ctx context.Context) (lives []risk.LongestLife, others uint32, err error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 	Protections(ctx context.Context) ([]*apiv1.Protection, error)
@@ -30,31 +30,33 @@ type Node interface {
 	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
 }
 
-// Deed describes the effect of a command on the network. Most of these commands are drafts, which
-// still need signatures.
+// Deed describes the effect of a command on the network. The command is usually a draft that still
+// needs signatures.
 type Deed struct {
-	ID       string // of the command; empty if it is not signed yet
+	ID       string // command id; empty until the command is signed
 	Kind     string
 	Does     []Text // the effect, then its details
 	Warnings []Text
-	// Set is the version of the rule set that the command activates for the first time, or 0. Trial
-	// is the result of trying this rule set, or the policy of the command, on past payments. The
-	// author of the draft has run this trial, and this program has not verified it.
+	// Set is the version of the rule set that the command activates for the first time, or 0.
+	//
+	// Trial is the result of replaying past payments against the new rule set or policy. It comes
+	// from the draft's author and is not verified.
 	Set   uint32
 	Trial string
 }
 
-func (d *Deed) addEffect(english, chinese string, args ...any) {
-	d.Does = append(d.Does, Say(english, chinese, args...))
+func (deed *Deed) addEffect(english, chinese string, args ...any) {
+	deed.Does = append(deed.Does, Say(english, chinese, args...))
 }
 
-// flagAdvice matches the end of an error text that names flags with which to ignore the error.
-var flagAdvice = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
+// overrideHintPattern matches the part of an error message that suggests flags to override the
+// error.
+var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
 
-// addWarning adds a warning with the text of an error. If the command was sent at once and not
-// drafted, this error would stop it. The Chinese argument names the problem, and is followed by the
-// English text of the error.
-func (d *Deed) addWarning(chinese string, err error) {
+// addWarning adds err as a warning, unless err is nil. The same error would stop the command if it
+// were sent directly rather than drafted. The Chinese warning consists of the chinese argument
+// followed by the English error message.
+func (deed *Deed) addWarning(chinese string, err error) {
 	if err == nil {
 		return
 	}
@@ -62,40 +64,40 @@ func (d *Deed) addWarning(chinese string, err error) {
 	if _, rest, ok := strings.Cut(text, ": "); ok { // the prefix names a flag of another command
 		text = rest
 	}
-	text = flagAdvice.ReplaceAllString(text, "")
-	d.Warnings = append(d.Warnings, Say("%s", chinese+"：%s", text))
+	text = overrideHintPattern.ReplaceAllString(text, "")
+	deed.Warnings = append(deed.Warnings, Say("%s", chinese+"：%s", text))
 }
 
 // Explainer describes the effects of commands, from their bytes and the state of the network.
 type Explainer struct {
-	// Note is no longer used. If a part of the network's state could not be read, a warning says
-	// so.
+	// Note is no longer used. Failures to read the network's state are reported as warnings.
 	//
 	// Deprecated: see [Deed.Warnings].
 	Note func(string)
-	// ReaderProfile has the keys for the sealed texts in a draft. Without it, these texts are left
-	// out.
+	// ReaderProfile holds the keys that decrypt the texts in a draft. If it is nil, encrypted texts
+	// are omitted.
 	ReaderProfile *client.Profile
 
 	node         Node
 	network      *apiv1.NetworkResponse
 	institutions []*apiv1.Institution
-	openings     []client.NamedOpening // they prove the names of institutions
+	openings     []client.NamedOpening // proofs of institution names
 	subjects     []*Subject
-	trial        *client.DraftTrial // the trial that the draft reports
+	trial        *client.DraftTrial // trial result attached to the draft
 }
 
-// Subject is an identifier that a person expects in a draft.
+// Subject is an identifier that the signer expects to find in a draft.
 type Subject struct {
-	Text  string // as the person has named it
+	Text  string // as the signer typed it
 	Asked risk.Asked
-	// isFound is set once a command of the draft is about the identifier.
+	// isFound is set once a command in the draft refers to the identifier.
 	isFound bool
 }
 
-// New reads the state of the network. The openings prove the names of institutions, because the
-// network stores only commitments to the names. The subjects are identifiers that the person
-// expects in a draft.
+// New reads the state of the network and returns an Explainer.
+//
+// The network stores only a salted hash of each institution's name. An opening holds the name and
+// the salt, and so proves the name.
 func New(ctx context.Context, node Node, openings []client.NamedOpening, subjects ...*Subject) (*Explainer, error) {
 	e := &Explainer{node: node, openings: openings, subjects: subjects}
 	var err error
@@ -106,8 +108,8 @@ func New(ctx context.Context, node Node, openings []client.NamedOpening, subject
 	return e, err
 }
 
-// Draft verifies a draft against the network and the keys of its author, and explains each of its
-// commands. A draft for which Draft returns an error must not be signed.
+// Draft verifies a draft against the network and its author's keys, and explains each command in
+// it. If Draft returns an error, the draft must not be signed.
 func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Deed, error) {
 	id, err := risk.ParseHash(fmt.Sprintf("%x", e.network.NetworkId))
 	if err != nil {
@@ -117,7 +119,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]De
 		return nil, err
 	}
 	e.trial = draft.Trial
-	draftOpenings, _ := client.OpeningsIn(draft.Comment) // they may be false: nameOf and Who verify them
+	draftOpenings, _ := client.OpeningsIn(draft.Comment) // untrusted; admittedName and Who verify them
 	e.openings = slices.Concat(e.openings, draftOpenings)
 	commands, signed := draft.Commands()
 	deeds := make([]Deed, len(commands))
@@ -130,8 +132,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]De
 	return deeds, nil
 }
 
-// AllMet returns an error if no command of the draft is about one of the subjects that the person
-// expects in it.
+// AllMet returns an error if one of the subjects passed to [New] does not appear in the draft.
 func (e *Explainer) AllMet() error {
 	for _, s := range e.subjects {
 		if !s.isFound {
@@ -141,9 +142,8 @@ func (e *Explainer) AllMet() error {
 	return nil
 }
 
-// describeSubject describes the identifier behind a token (the identifier's keyed hash). If the
-// person has named this identifier, the description contains its text, and the subject is marked as
-// found.
+// describeSubject describes the identifier behind a token, which is a keyed hash. If the signer
+// expects the identifier, describeSubject shows it in clear text and marks it as found.
 func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk.Token) Text {
 	description := kindText(kind)
 	if scope != (risk.Scope{}) {
@@ -158,32 +158,32 @@ func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk
 	return Say("%s with token %x (see --subject)", "%s（令牌 %x，请向起草人核对具体标识）", description, token[:])
 }
 
-// Command explains a command. It returns an error if this program cannot explain the command in
-// full, because nobody should sign it then.
+// Command explains a command. It returns an error if it cannot explain all of the command, because
+// nobody should sign such a command.
 func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Deed, error) {
-	d := Deed{Kind: command.Params.Kind().String()}
+	deed := Deed{Kind: command.Params.Kind().String()}
 	var err error
 	switch p := command.Params.(type) {
 	case *risk.Admit, *risk.Advance, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
-		e.explainInstitutions(&d, p)
+		e.explainInstitutions(&deed, p)
 	case *risk.SetPurposes:
-		e.explainPurposes(&d, p)
+		e.explainPurposes(&deed, p)
 	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetLives, *risk.SetInstitutionCodes:
-		err = e.explainSettings(ctx, &d, p)
+		err = e.explainSettings(ctx, &deed, p)
 	case *risk.ActivateRules:
-		err = e.explainActivate(ctx, &d, p.Version)
+		err = e.explainActivateCommand(ctx, &deed, p.Version)
 	case *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
-		err = e.explainRules(ctx, &d, p)
+		err = e.explainRules(ctx, &deed, p)
 	case *risk.SetClosedDays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
-		err = e.explainComplaints(ctx, &d, p, bodies)
+		err = e.explainComplaints(ctx, &deed, p, bodies)
 	case *risk.SetProducts, *risk.Permits:
-		e.explainProducts(&d, p)
+		e.explainProducts(&deed, p)
 	case *risk.Listings, *risk.Protect:
-		err = e.explainItems(ctx, &d, command.Items, bodies)
+		err = e.explainItems(ctx, &deed, command.Items, bodies)
 	default:
-		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", d.Kind)
+		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", deed.Kind)
 	}
-	return d, err
+	return deed, err
 }
 
 // Kind describes the purpose of a kind of command.
@@ -191,8 +191,8 @@ func Kind(kind risk.CommandKind) Text {
 	return Say("%[1]s", "%[2]s", kind.Deed(), kind.DeedInChinese())
 }
 
-// Who names an institution. If its name is not known here, the text has only its reporting id (the
-// pseudonym under which it reports).
+// Who returns the name and reporting id of an institution. The reporting id is the pseudonym under
+// which the institution reports. If the name is unknown, Who returns only the id.
 func (e *Explainer) Who(reporter risk.ID) Text {
 	if reporter.String() == e.network.Hub {
 		return Say("the hub", "清算机构")
@@ -204,15 +204,14 @@ func (e *Explainer) Who(reporter risk.ID) Text {
 }
 
 func (e *Explainer) institution(reporter risk.ID) *apiv1.Institution {
-	at := slices.IndexFunc(e.institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
-	if at < 0 {
+	index := slices.IndexFunc(e.institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
+	if index < 0 {
 		return nil
 	}
-	return e.institutions[at]
+	return e.institutions[index]
 }
 
-// WhoIs returns a text with the name of an institution and its reporting id. Name is empty if it is
-// not known.
+// WhoIs formats an institution's name and reporting id. The name may be empty.
 func WhoIs(name, reporter string) Text {
 	if name == "" {
 		return Say("institution %s", "机构 %s", reporter)
@@ -220,33 +219,34 @@ func WhoIs(name, reporter string) Text {
 	return Say("%s (%s)", "%s（%s）", name, reporter)
 }
 
-func (e *Explainer) explainInstitutions(d *Deed, params risk.Params) {
+func (e *Explainer) explainInstitutions(deed *Deed, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		d.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.Who(p.Reporter))
+		deed.addEffect("adds key %s to %s: its holder can sign in this name", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.Who(p.Reporter))
 	case *risk.RetireKey:
 		end := Say("at once", "立即")
 		if p.At != 0 {
 			end = Say("at %s", "于 %s ", formatUTC(p.At))
 		}
-		d.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.Who(p.Reporter), end)
+		deed.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.Who(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
-		d.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
+		deed.addEffect("gives the hub %d new keys and ends its present %d, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
-			d.addEffect("new key %s", "新密钥 %s", key.ID())
+			deed.addEffect("new key %s", "新密钥 %s", key.ID())
 		}
 	case *risk.Admit:
-		d.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.nameOf(p), Word(p.Role.String()), p.Reporter)
+		deed.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Word(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
-			d.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
+			deed.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
 		}
 	case *risk.Advance:
-		e.explainAdvance(d, p)
+		e.explainAdvance(deed, p)
 	}
 }
 
-// nameOf names an institution that is to be admitted, if an opening proves its name.
-func (e *Explainer) nameOf(p *risk.Admit) Text {
+// admittedName returns the name of the institution that p admits, provided that an opening proves
+// the name.
+func (e *Explainer) admittedName(p *risk.Admit) Text {
 	for _, o := range e.openings {
 		if o.Reporter == p.Reporter && risk.CommitInstitution(o.Salt, o.Reporter, o.Name) == p.Commitment {
 			return Say("%s", " %s ", o.Name)
@@ -255,30 +255,29 @@ func (e *Explainer) nameOf(p *risk.Admit) Text {
 	return Say("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
-func (e *Explainer) explainAdvance(d *Deed, p *risk.Advance) {
+func (e *Explainer) explainAdvance(deed *Deed, p *risk.Advance) {
 	stage := Say("its stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
 		stage = Say("%s", "“%s”", Word(institution.Stage))
 	}
-	d.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.Who(p.Reporter), stage, Word(p.To.String()))
+	deed.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.Who(p.Reporter), stage, Word(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
-		d.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
+		deed.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
 	case risk.StageSuspended:
-		d.addEffect("it can send nothing then; from protocol 4 on, this can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
+		deed.addEffect("it can send nothing then; from protocol 4 on, this can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
 	case risk.StageExited:
-		d.addEffect("an institution that has left cannot come back", "退出后不能恢复")
+		deed.addEffect("an institution that has left cannot come back", "退出后不能恢复")
 	}
 	if p.Purposes != 0 {
-		d.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
+		deed.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
 	}
 	if p.Comment != "" {
-		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
+		deed.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
 	}
 }
 
-// formatUTC formats milliseconds since the Unix epoch as a time in UTC. It returns an empty text
-// for zero.
+// formatUTC formats Unix milliseconds as a time in UTC. It returns "" for zero.
 func formatUTC(millis int64) string { return apiv1.Moment(millis) }
 
 func kindText(kind risk.Kind) Text { return Say("%[1]s", "%[2]s", kind, rules.KindInChinese(kind)) }

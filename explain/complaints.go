@@ -15,47 +15,47 @@ type complaintNode interface {
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
 
-// explainComplaints explains commands that answer complaints, set the periods in which their
-// deadlines do not run, erase texts, or undo changes of listings.
-func (e *Explainer) explainComplaints(ctx context.Context, d *Deed, params risk.Params, bodies []risk.Body) error {
+// explainComplaints explains commands that answer complaints, pause complaint deadlines, erase
+// texts, or undo changes to listings.
+func (e *Explainer) explainComplaints(ctx context.Context, deed *Deed, params risk.Params, bodies []risk.Body) error {
 	switch p := params.(type) {
 	case *risk.SetClosedDays:
-		d.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
+		deed.addEffect("replaces the periods in which no deadline of a complaint runs; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
 		for _, period := range p.Periods {
-			d.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
+			deed.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
 		}
 	case *risk.Erase:
-		d.addEffect("destroys texts on every node, and they cannot be restored: of listings %d, of complaints %d", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
+		deed.addEffect("destroys texts on every node, and they cannot be restored: of listings %d, of complaints %d", "在所有节点上销毁内容且无法恢复：名单记录 %d 条，申诉 %d 件", len(p.Listings), len(p.Complaints))
 		for _, id := range p.Listings {
-			d.addEffect("listing %s", "名单记录 %s", id)
+			deed.addEffect("listing %s", "名单记录 %s", id)
 		}
 		for _, id := range p.Complaints {
-			d.addEffect("complaint %s", "申诉 %s", id)
+			deed.addEffect("complaint %s", "申诉 %s", id)
 		}
 	case *risk.Undo:
-		d.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
+		deed.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
 			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.Who(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
-			d.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
+			deed.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
 		}
 	case *risk.AnswerComplaints:
-		d.addEffect("answers complaints: %d", "答复申诉：%d 件", len(p.Answers))
+		deed.addEffect("answers complaints: %d", "答复申诉：%d 件", len(p.Answers))
 		for i, a := range p.Answers {
-			if err := e.explainAnswer(ctx, d, a); err != nil {
+			if err := e.explainAnswer(ctx, deed, a); err != nil {
 				return err
 			}
 			if i < len(bodies) {
-				e.explainText(d, bodies[i].Data)
+				e.explainText(deed, bodies[i].Data)
 			}
 		}
 	}
 	return nil
 }
 
-func (e *Explainer) explainAnswer(ctx context.Context, d *Deed, a risk.ComplaintAnswer) error {
-	complaint := Say("complaint %s", "申诉 %s", a.Complaint)
-	if node, canFind := e.node.(complaintNode); canFind {
-		c, err := node.Complaint(ctx, a.Complaint.String(), 0)
+func (e *Explainer) explainAnswer(ctx context.Context, deed *Deed, answer risk.ComplaintAnswer) error {
+	complaint := Say("complaint %s", "申诉 %s", answer.Complaint)
+	if node, ok := e.node.(complaintNode); ok {
+		c, err := node.Complaint(ctx, answer.Complaint.String(), 0)
 		if err != nil {
 			return err
 		}
@@ -63,50 +63,50 @@ func (e *Explainer) explainAnswer(ctx context.Context, d *Deed, a risk.Complaint
 		if err != nil {
 			return err
 		}
-		complaint = Say("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", a.Complaint, c.Listing, e.Who(reporter), Word(c.Ground))
-		if err := e.markExpected(ctx, node, c.Listing); err != nil {
+		complaint = Say("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.Who(reporter), Word(c.Ground))
+		if err := e.markExpectedSubjects(ctx, node, c.Listing); err != nil {
 			return err
 		}
 	}
 	switch {
-	case a.Act == risk.Amend && a.AtMost == 0:
-		d.addEffect("%s: the subject is a victim", "%s：认定该主体为受害人", complaint)
-	case a.Act == risk.Amend:
-		d.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Word(a.AtMost.String()))
+	case answer.Act == risk.Amend && answer.AtMost == 0:
+		deed.addEffect("%s: the subject is a victim", "%s：认定该主体为受害人", complaint)
+	case answer.Act == risk.Amend:
+		deed.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Word(answer.AtMost.String()))
 	default:
-		d.addEffect("%s: %s", "%s：%s", complaint, Word(a.Act.String()))
+		deed.addEffect("%s: %s", "%s：%s", complaint, Word(answer.Act.String()))
 	}
 	return nil
 }
 
-// explainText adds the text of an answer and the names of its papers, so that the signer can read
-// them. Both are encrypted in the answer.
-func (e *Explainer) explainText(d *Deed, sealed []byte) {
+// explainText decrypts an answer and adds its text and the names of its attachments to the deed, so
+// that the signer can read them.
+func (e *Explainer) explainText(deed *Deed, sealed []byte) {
 	if e.ReaderProfile == nil || len(sealed) == 0 {
 		return
 	}
-	words, err := e.ReaderProfile.OpenWords(sealed)
+	content, err := e.ReaderProfile.OpenWords(sealed)
 	if err != nil {
-		d.Warnings = append(d.Warnings, Say("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
+		deed.Warnings = append(deed.Warnings, Say("it has a text that no key of your profile can open", "附有说明，但本机构的密钥无法查看"))
 		return
 	}
-	if words.Text != "" {
-		d.addEffect("with the text: %s", "说明：%s", oneLine(words.Text))
+	if content.Text != "" {
+		deed.addEffect("with the text: %s", "说明：%s", oneLine(content.Text))
 	}
-	for _, p := range words.Papers {
-		d.addEffect("with the paper %s", "材料：%s", oneLine(p.Name))
+	for _, p := range content.Papers {
+		deed.addEffect("with the paper %s", "材料：%s", oneLine(p.Name))
 	}
 }
 
-// markExpected marks the subjects that the person expects in the draft, if the listing is about
-// them.
-func (e *Explainer) markExpected(ctx context.Context, node complaintNode, listing string) error {
+// markExpectedSubjects marks each subject that the signer expects as found if the listing refers to
+// it.
+func (e *Explainer) markExpectedSubjects(ctx context.Context, node complaintNode, listing string) error {
 	for _, s := range e.subjects {
-		found, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
+		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
 		if err != nil {
 			return err
 		}
-		s.isFound = s.isFound || slices.ContainsFunc(found, func(l *apiv1.Listing) bool { return l.Id == listing })
+		s.isFound = s.isFound || slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == listing })
 	}
 	return nil
 }

@@ -14,18 +14,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UnlikeKeys returns an error that names the nodes that would stop if an epoch was opened now. An
-// epoch is the period in which one token key is used. These nodes lack the key, or have a key that
-// does not match the commitment.
+// UnlikeKeys returns an error if opening an epoch now would stop any node. An epoch is the period
+// during which one token key is in use. A node stops if it lacks the key, or if its key does not
+// match the commitment.
 func UnlikeKeys(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash) error {
 	var withoutKey, withOtherKey []string
 	for _, n := range nodes {
-		nodeCommitment, isKnown := EpochCommitment(n, epoch)
+		nodeCommitment, ok := EpochCommitment(n, epoch)
 		switch {
 		case n.Role == "down":
 		case !slices.Contains(n.TokenEpochs, uint32(epoch)):
 			withoutKey = append(withoutKey, n.Name)
-		case isKnown && !bytes.Equal(nodeCommitment, commitment[:]):
+		case ok && !bytes.Equal(nodeCommitment, commitment[:]):
 			withOtherKey = append(withOtherKey, n.Name)
 		}
 	}
@@ -42,88 +42,88 @@ func UnlikeKeys(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment risk.Hash
 	return fmt.Errorf("token-keys: %s; copy the key there, restart, and then open the epoch", strings.Join(reasons, "; "))
 }
 
-// EpochCommitment returns a node's commitment to the token key of an epoch. It is unknown if the
-// node does not report it.
-func EpochCommitment(n *apiv1.StatusRow, epoch risk.Epoch) (commitment []byte, known bool) {
+// EpochCommitment returns a node's commitment to the token key of an epoch. It returns false if the
+// node did not report one.
+func EpochCommitment(n *apiv1.StatusRow, epoch risk.Epoch) (commitment []byte, ok bool) {
 	if len(n.TokenCommitments) != len(n.TokenEpochs) {
 		return nil, false
 	}
 	for i, e := range n.TokenEpochs {
 		if e == uint32(epoch) {
-			commitment, known = n.TokenCommitments[i], true
+			commitment, ok = n.TokenCommitments[i], true
 		}
 	}
-	return commitment, known
+	return commitment, ok
 }
 
-// firstProtocol is the newest protocol of the first release. Nodes of that release do not report
-// their protocol.
-const firstProtocol = 2
+// firstReleaseProtocol is the newest protocol that the first release supports. Nodes of that
+// release do not report their protocol.
+const firstReleaseProtocol = 2
 
-// EveryNodeApplies returns an error if the network must not be raised to this protocol yet, because
-// some nodes do not support it and would stop. It also names nodes that are down, because their
-// version is unknown.
+// EveryNodeApplies returns an error if raising the network to the given protocol version would stop
+// nodes that do not support it. Nodes that are down also cause an error, because their version is
+// unknown.
 func EveryNodeApplies(ctx context.Context, node Node, version uint32) error {
 	if version > risk.ProtocolVersion {
-		return nil // the node refuses such a protocol itself
+		return nil // the node rejects an unknown version itself
 	}
 	nodes, err := node.Status(ctx)
 	if err != nil {
 		return err
 	}
 	var stoppingNodes []string
-	votes := map[bool]int{} // number of voters that would go on (true) or stop (false)
+	voterCounts := map[bool]int{} // voter counts, keyed by whether they support the version
 	for _, n := range nodes {
 		if n.Role == "leader" || n.Role == "voter" {
-			votes[max(n.AppliesProtocol, firstProtocol) >= version]++
+			voterCounts[max(n.AppliesProtocol, firstReleaseProtocol) >= version]++
 		}
-		switch newest := max(n.AppliesProtocol, firstProtocol); {
-		case version <= firstProtocol:
+		switch maxProtocol := max(n.AppliesProtocol, firstReleaseProtocol); {
+		case version <= firstReleaseProtocol:
 		case n.Role == "down":
 			stoppingNodes = append(stoppingNodes, n.Name+" (is down, so its version is unknown)")
-		case newest < version:
-			stoppingNodes = append(stoppingNodes, fmt.Sprintf("%s (applies protocols up to %d)", n.Name, newest))
+		case maxProtocol < version:
+			stoppingNodes = append(stoppingNodes, fmt.Sprintf("%s (applies protocols up to %d)", n.Name, maxProtocol))
 		}
 	}
 	if len(stoppingNodes) == 0 {
 		return nil
 	}
-	if votes[true] <= votes[false] {
+	if voterCounts[true] <= voterCounts[false] {
 		return fmt.Errorf("raise: protocol %d would stop %s, and with them the whole network, because no majority would be left; upgrade and start them first", version, strings.Join(stoppingNodes, ", "))
 	}
 	return fmt.Errorf("raise: protocol %d would stop %s; upgrade and start them first, or say --anyway", version, strings.Join(stoppingNodes, ", "))
 }
 
-// lostListings counts the listings in force of one reporter, or of the conformance test, that no
-// check would find after their epoch is closed.
+// lostListings counts listings that checks would no longer find once their epoch is closed. The
+// listings all belong to one reporter or to the conformance test.
 type lostListings struct {
 	count      int
-	names      []string // the first listings, up to maxNamedListings
-	lastExpiry int64    // Unix milliseconds at which the last of them expires
+	examples   []string // the first maxExampleListings listings
+	lastExpiry int64    // in Unix milliseconds
 }
 
-// maxNamedListings is the largest number of listings that a message names.
-const maxNamedListings = 5
+// maxExampleListings limits how many listings a message shows.
+const maxExampleListings = 5
 
 func (l *lostListings) add(listing *apiv1.Listing) {
-	if l.count++; l.count <= maxNamedListings {
-		l.names = append(l.names, listing.Kind+" "+listing.Id)
+	if l.count++; l.count <= maxExampleListings {
+		l.examples = append(l.examples, listing.Kind+" "+listing.Id)
 	}
 	l.lastExpiry = max(l.lastExpiry, listing.ExpiresAtMs)
 }
 
 func (l *lostListings) String() string {
-	more := ""
-	if l.count > maxNamedListings {
-		more = ", …"
+	ellipsis := ""
+	if l.count > maxExampleListings {
+		ellipsis = ", …"
 	}
-	return fmt.Sprintf("%s (%s%s)", Counted(l.count, "listing"), strings.Join(l.names, ", "), more)
+	return fmt.Sprintf("%s (%s%s)", Counted(l.count, "listing"), strings.Join(l.examples, ", "), ellipsis)
 }
 
-// NothingLeftBehind returns an error while listings in force have a token of this epoch. Their
-// subjects can also have listings with tokens of the newer epoch. But only the reporter can see
-// that two tokens belong to the same subject. If the reporter imports its lists again, the older
-// listings end.
+// NothingLeftBehind returns an error if any listing in force still uses a token of the given epoch.
+//
+// The same subject may already be listed under the newer epoch, but only the reporter can match the
+// two tokens. The older listings end when the reporter imports its lists again.
 func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
@@ -157,11 +157,11 @@ func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOp
 		epoch, strings.Join(parts, "; "))
 }
 
-// describe describes the listings of one reporter, and how to keep them in force.
+// describe summarizes the listings of one reporter and explains how to keep them in force.
 func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, openings []client.NamedOpening) string {
 	institution, stage := WhoIs("", reporter), ""
-	if at := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); at >= 0 {
-		institution, stage = WhoIs(client.NameOf(openings, institutions[at]), reporter), institutions[at].Stage
+	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
+		institution, stage = WhoIs(client.NameOf(openings, institutions[index]), reporter), institutions[index].Stage
 	}
 	if obstacle := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; obstacle != "" {
 		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, obstacle, formatUTC(l.lastExpiry))

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// statusNetwork is a fake [Node]. It returns the given status for the nodes of the network.
+// statusNetwork is a fake [Node] whose Status returns fixed rows.
 type statusNetwork struct {
 	testNetwork
 	rows []*apiv1.StatusRow
@@ -34,7 +34,7 @@ func TestProtocolRaiseIsRefusedIfNodesWouldStop(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			err := explain.EveryNodeApplies(t.Context(), &statusNetwork{rows: c.nodes}, 8)
 			if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
-				t.Errorf("the error is %v, want %q", err, c.wantError)
+				t.Errorf("got error %v, want %q", err, c.wantError)
 			}
 		})
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// changingStatusNetwork is a [Node] whose Status returns the answers one after another, and then
-// repeats the last one.
+// changingStatusNetwork is a fake [Node]. Its Status returns each answer in turn and then repeats
+// the last.
 type changingStatusNetwork struct {
 	testNetwork
 	answers [][]*apiv1.StatusRow
@@ -23,12 +23,12 @@ func (n *changingStatusNetwork) Status(context.Context) ([]*apiv1.StatusRow, err
 	return next, nil
 }
 
-func TestLostExceptionsAreAskedOfEachNode(t *testing.T) {
+func TestVerifyNoExceptionIsLost(t *testing.T) {
 	newStatus := func(name, role string, size, lostExceptions uint64) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: name, Institution: "of-" + name, Role: role, Size: size, ExceptionsLeftBehind: lostExceptions, AppliesProtocol: 7}
 	}
-	upNode, downNode, losingNode := newStatus("n1", "leader", 9, 0), newStatus("n2", "down", 0, 0), newStatus("n3", "voter", 9, 1200)
-	oldNode, lateNode := newStatus("n4", "voter", 9, 0), newStatus("n5", "follower", 4, 0)
+	upNode, downNode, affectedNode := newStatus("n1", "leader", 9, 0), newStatus("n2", "down", 0, 0), newStatus("n3", "voter", 9, 1200)
+	oldNode, laggingNode := newStatus("n4", "voter", 9, 0), newStatus("n5", "follower", 4, 0)
 	oldNode.AppliesProtocol = 0
 	for name, c := range map[string]struct {
 		answers            [][]*apiv1.StatusRow
@@ -42,19 +42,19 @@ func TestLostExceptionsAreAskedOfEachNode(t *testing.T) {
 		"a node that is up is exempt":                        {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n1"}, wantError: []string{"n2 (of-n2)"}, needlessExemptions: []string{"n1"}},
 		"an unknown node is exempt":                          {answers: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is called "n7"; there are n1, n2`}},
 		"a node has an older program":                        {answers: [][]*apiv1.StatusRow{{upNode, oldNode, downNode}}, wantError: []string{"n4 (of-n4) runs an old program that does not report this", "--without n2 --without n4"}},
-		"a node has exceptions":                              {answers: [][]*apiv1.StatusRow{{upNode, losingNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
-		"an exempt node has exceptions":                      {answers: [][]*apiv1.StatusRow{{upNode, losingNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},
-		"a late node catches up and then reports exceptions": {answers: [][]*apiv1.StatusRow{{upNode, lateNode}, {upNode, newStatus("n5", "follower", 9, 3)}}, wantError: []string{"n5 (of-n5) has 3"}},
-		"a late node catches up while the ledger grows":      {answers: [][]*apiv1.StatusRow{{upNode, lateNode}, {newStatus("n1", "leader", 20, 0), newStatus("n5", "follower", 9, 0)}}},
+		"a node has exceptions":                              {answers: [][]*apiv1.StatusRow{{upNode, affectedNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
+		"an exempt node has exceptions":                      {answers: [][]*apiv1.StatusRow{{upNode, affectedNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},
+		"a late node catches up and then reports exceptions": {answers: [][]*apiv1.StatusRow{{upNode, laggingNode}, {upNode, newStatus("n5", "follower", 9, 3)}}, wantError: []string{"n5 (of-n5) has 3"}},
+		"a late node catches up while the ledger grows":      {answers: [][]*apiv1.StatusRow{{upNode, laggingNode}, {newStatus("n1", "leader", 20, 0), newStatus("n5", "follower", 9, 0)}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			needlessExemptions, err := explain.VerifyNoExceptionIsLost(t.Context(), &changingStatusNetwork{answers: c.answers}, c.exemptNodes)
 			if (err == nil) != (len(c.wantError) == 0) || !slices.Equal(needlessExemptions, c.needlessExemptions) {
-				t.Fatalf("the error is %v, and the needless exemptions are %v", err, needlessExemptions)
+				t.Fatalf("got error %v and needless exemptions %v", err, needlessExemptions)
 			}
 			for _, wantError := range c.wantError {
 				if !strings.Contains(err.Error(), wantError) {
-					t.Errorf("%q lacks %q", err, wantError)
+					t.Errorf("got %q, want it to contain %q", err, wantError)
 				}
 			}
 		})

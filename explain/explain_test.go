@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// testNetwork is a [Node] of a network with the given rule sets.
+// testNetwork is a fake [Node] with fixed rule sets.
 type testNetwork struct{ sets *apiv1.RuleSetsResponse }
 
 var acme, hub = risk.ID{1}, risk.ID{9}
@@ -111,12 +111,12 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		}
 		texts := append(deed.Does, deed.Warnings...)
 		if english := strings.Join(explain.Strings(texts), "\n"); !strings.Contains(english, c.want) || strings.Contains(english, "%!") {
-			t.Errorf("%s: lacks %q: %s", c.params.Kind(), c.want, english)
+			t.Errorf("%s: want %q in: %s", c.params.Kind(), c.want, english)
 		}
 		requireChinese(t, texts...)
 	}
 	if _, err := explainer.Command(t.Context(), &risk.Command{Params: &risk.RevokeCertificate{}}, nil); err == nil {
-		t.Error("a command that nobody signs as a draft is explained")
+		t.Error("got no error for a command that is never drafted")
 	}
 }
 
@@ -125,7 +125,7 @@ func requireChinese(t *testing.T, texts ...explain.Text) {
 	for _, text := range texts {
 		chinese := text.In(true, func(word string) string { return word })
 		if strings.Contains(chinese, "%!") || !strings.ContainsFunc(chinese, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
-			t.Errorf("the Chinese of %q is %q", text, chinese)
+			t.Errorf("%q: got invalid Chinese text %q", text, chinese)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 		Passing: many, Stopped: &apiv1.Change{All: &apiv1.Tally{All: many, ConfirmedFraud: few}}, Released: &apiv1.Change{All: &apiv1.Tally{All: few}}}
 	text := explain.Trial(result)
 	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that pass today: few proved fraudulent, 0 good; would let few through"; !strings.HasPrefix(text.String(), want) {
-		t.Errorf("the trial is explained as %s", text)
+		t.Errorf("got trial text %s", text)
 	}
 	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.Stopped(result), explain.Released(result), explain.Reach(result.Reach), explain.FewMeans)...)
 
@@ -151,7 +151,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	}
 	requireChinese(t, explain.Summary(before, after)...)
 	if summary := explain.Strings(explain.Summary(before, after)); summary[0] != "1 rule ends: payee-corroborated" || summary[1] != "1 rule is new: payee-two-origins" {
-		t.Errorf("the summary is %q", summary)
+		t.Errorf("got summary %q", summary)
 	}
 	for _, row := range risk.Authors() {
 		requireChinese(t, explain.Kind(row.Kind))
@@ -171,6 +171,6 @@ func TestDraftOfAnotherNetworkIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if deeds, err := explainer.Draft(t.Context(), drafted.Draft); err == nil || len(deeds) > 0 {
-		t.Errorf("the draft is explained as %v, and the error is %v", deeds, err)
+		t.Errorf("got %v, %v; want only an error", deeds, err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// lossReasons explains why an institution's reports weigh less. The keys are the reasons of an
-// entry word_lost_weight.
+// lossReasons explains why an institution's reports now carry less weight. It is keyed by the
+// Reason of a "word_lost_weight" entry.
 var lossReasons = map[string]Text{
 	risk.LostByComplaint.String():  Say("a complaint was decided against you", "有申诉裁定贵机构报送有误"),
 	risk.LostByError.String():      Say("one or more listings of yours were lifted as errors", "贵机构报送的记录因误报被解除"),
@@ -22,71 +22,71 @@ var lossReasons = map[string]Text{
 	risk.LostByAbuse.String():      Say("the hub has marked an import of yours as abuse, so each of its reports counts as an error", "清算机构认定贵机构的一次导入属于滥用，因此逐条计为误报"),
 }
 
-// Entry explains an entry of the inbox: why it is there, and what to do. It returns nothing if the
-// name of the entry explains enough.
-func Entry(e *apiv1.InboxEntry) (list []Text) {
-	if list = holdEntry(e); list != nil {
-		return list
+// Entry explains why an inbox entry exists and what to do about it. It returns nil if the entry's
+// name is self-explanatory.
+func Entry(e *apiv1.InboxEntry) (texts []Text) {
+	if texts = holdEntry(e); texts != nil {
+		return texts
 	}
 	isDone := e.State == "done"
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):
 		return explainEscrow(e)
 	case e.MerchantLink != nil:
-		list = append(list, Link(e.MerchantLink))
+		texts = append(texts, Link(e.MerchantLink))
 	case e.What == "word_lost_weight":
-		reason, isKnown := lossReasons[e.Reason]
-		if !isKnown { // a reason from a newer node
+		reason, ok := lossReasons[e.Reason]
+		if !ok { // a reason from a newer node
 			reason = Say("%[1]s", "%[1]s", Word(e.Reason))
 		}
-		list = append(list, Say("the weight of your reports is now %[1]s and no longer %[2]s, because %[3]s", "贵机构报送的权重由 %[2]s 降至 %[1]s，原因：%[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))
+		texts = append(texts, Say("the weight of your reports is now %[1]s and no longer %[2]s, because %[3]s", "贵机构报送的权重由 %[2]s 降至 %[1]s，原因：%[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))
 	case e.What == "reports_undone":
-		list = append(list, Say("the hub has undone %[1]s of yours; report only the right ones again", "清算机构已撤回贵机构报送的 %[1]s；请仅重新报送正确的记录", countText(int(e.Count), "listing", "条名单记录")))
+		texts = append(texts, Say("the hub has undone %[1]s of yours; report only the right ones again", "清算机构已撤回贵机构报送的 %[1]s；请仅重新报送正确的记录", countText(int(e.Count), "listing", "条名单记录")))
 	case e.What == "exceptions_unneeded" && e.Count > 0:
-		list = append(list, Say("%[1]s of yours let somebody pass whose listing was undone; see them with risknet override list, and end them with risknet override remove", "贵机构有 %[1]s放行的主体，其名单记录已被撤回；请用 risknet override list 查看，并用 risknet override remove 取消", countText(int(e.Count), "exception", "条例外")))
+		texts = append(texts, Say("%[1]s of yours let somebody pass whose listing was undone; see them with risknet override list, and end them with risknet override remove", "贵机构有 %[1]s放行的主体，其名单记录已被撤回；请用 risknet override list 查看，并用 risknet override remove 取消", countText(int(e.Count), "exception", "条例外")))
 	case e.Reason == "undone":
-		list = append(list, explainUndone(e))
+		texts = append(texts, explainUndone(e))
 	case e.What == "subject_suspended" && e.Action != "":
-		list = append(list, Say("the hub has suspended this; review your measure: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Word(e.Action)))
+		texts = append(texts, Say("the hub has suspended this; review your measure: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Word(e.Action)))
 	case (e.What == "subject_listed" || e.What == "subject_suspended") && e.UndoTo > 0:
-		list = append(list, explainImport(e))
+		texts = append(texts, explainImport(e))
 	case e.What == "payments_passed" && e.UndoFrom < e.UndoTo:
-		list = append(list, Say("one import has listed all these payees, which may be a mistake; ask its reporter before you act", "这些收款方均来自同一次批量报送，可能有误；采取措施前请先向报送机构核实"))
+		texts = append(texts, Say("one import has listed all these payees, which may be a mistake; ask its reporter before you act", "这些收款方均来自同一次批量报送，可能有误；采取措施前请先向报送机构核实"))
 	case e.What == "payments_passed" && len(e.Listings) > 1:
-		list = append(list, Say("the payee has %[1]d listings: %[2]s", "该收款方有 %[1]d 条名单记录：%[2]s", len(e.Listings), strings.Join(e.Listings, " ")))
+		texts = append(texts, Say("the payee has %[1]d listings: %[2]s", "该收款方有 %[1]d 条名单记录：%[2]s", len(e.Listings), strings.Join(e.Listings, " ")))
 	case e.What == "purposes_changed":
-		list = append(list, explainPurposesEntry(e))
+		texts = append(texts, explainPurposesEntry(e))
 	case e.What == "auditor_key_new":
-		list = append(list, Say("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and closed days with it; if you did not expect that, ask the auditor",
+		texts = append(texts, Say("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and closed days with it; if you did not expect that, ask the auditor",
 			"审计机构 %[1]s 自 %[2]s 起启用新的加密密钥，可据此查看贵机构此后的申诉、答复和日结数据；如有疑问，请向审计机构核实", e.Reporter, formatUTC(e.SinceMs)))
 	case e.What == "partner_suspended" || e.What == "partner_exited":
-		list = append(list, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))
+		texts = append(texts, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))
 	case e.What == "import_hits_payees":
 		kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
-		list = append(list, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), wallclock.Now()))
+		texts = append(texts, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), wallclock.Now()))
 		if !isDone {
-			list = append(list, Say("if the list is right, settle this as confirmed", "如名单无误，请以“属实”办结"))
+			texts = append(texts, Say("if the list is right, settle this as confirmed", "如名单无误，请以“属实”办结"))
 		}
 	case e.What == "payments_stopped":
-		list = append(list, explainStoppedShare(e)...)
+		texts = append(texts, explainStoppedShare(e)...)
 	case e.What == "payments_can_go_on" && !isDone:
-		list = append(list, ReleasedPayments(e.Reason))
+		texts = append(texts, ReleasedPayments(e.Reason))
 	case e.What == "listings_doubted":
-		list = append(list, explainListingHint(e))
+		texts = append(texts, explainListingHint(e))
 	case e.What == "rule_refuses_good_customers":
-		list = append(list, explainRefusesGood(e)...)
+		texts = append(texts, explainGoodCustomersRefused(e)...)
 	case e.What == "rules_braked" || e.What == "members_braked":
-		list = append(list, explainBraked(e)...)
+		texts = append(texts, explainBraked(e)...)
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
-		list = append(list, countText(int(e.Count), "listing", "条名单记录"))
+		texts = append(texts, countText(int(e.Count), "listing", "条名单记录"))
 	}
 	if e.Settlement != "" {
-		list = append(list, explainSettlement(e))
+		texts = append(texts, explainSettlement(e))
 	}
-	return list
+	return texts
 }
 
-// formatShare formats a share that is in hundredths of a percent.
+// formatShare formats a value in hundredths of a percent.
 func formatShare(share uint32) string {
 	if share%100 == 0 {
 		return fmt.Sprintf("%d%%", share/100)
@@ -94,8 +94,9 @@ func formatShare(share uint32) string {
 	return fmt.Sprintf("%d.%d%%", share/100, share%100/10)
 }
 
-// UndoCommandOf returns the command that undoes the listings of an open entry. It is empty if the
-// institution cannot undo them, because only the hub can undo listings of others.
+// UndoCommandOf returns the command line that undoes the listings of an open entry. It returns ""
+// if there is nothing that the reader may undo. Only the hub may undo another institution's
+// listings.
 func UndoCommandOf(e *apiv1.InboxEntry) string {
 	if e.State == "done" || e.UndoFrom >= e.UndoTo || e.What == "reports_undone" || e.Reason == "undone" || e.Reporter != "" && e.What != "listings_doubted" {
 		return ""

@@ -68,13 +68,13 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 			english, chinese = append(english, text.String()), append(chinese, text.In(true, func(w string) string { return w }))
 		}
 		if got := strings.Join(english, "; "); !strings.Contains(got, c.english) || (got == "") != (c.english == "") {
-			t.Errorf("%s: the text is %q", name, got)
+			t.Errorf("%s: got text %q", name, got)
 		}
 		if got := strings.Join(chinese, "；"); !strings.Contains(got, c.chinese) {
-			t.Errorf("%s: the text is %q", name, got)
+			t.Errorf("%s: got text %q", name, got)
 		}
 		if got := UndoCommandOf(c.entry); got != c.undoCommand {
-			t.Errorf("%s: the command is %q", name, got)
+			t.Errorf("%s: got command %q", name, got)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// explainItems explains all fields of reports and protections.
-func (e *Explainer) explainItems(ctx context.Context, d *Deed, items []risk.Item, bodies []risk.Body) error {
+// explainItems explains every field of each report and protection.
+func (e *Explainer) explainItems(ctx context.Context, deed *Deed, items []risk.Item, bodies []risk.Body) error {
 	var protections []*apiv1.Protection
 	if slices.ContainsFunc(items, func(item risk.Item) bool { return item.Op == risk.ItemUnprotect }) {
 		var err error
@@ -18,12 +18,12 @@ func (e *Explainer) explainItems(ctx context.Context, d *Deed, items []risk.Item
 			return err
 		}
 	}
-	d.addEffect("%s, on every node:", "%s，在所有节点生效：", countText(len(items), "item", "项内容"))
+	deed.addEffect("%s, on every node:", "%s，在所有节点生效：", countText(len(items), "item", "项内容"))
 	for i := range items {
 		item, text := &items[i], string(bodies[i].Data)
 		switch item.Op {
 		case risk.ItemPublish, risk.ItemAlso:
-			if err := e.explainReport(d, item, bodies[i].Data); err != nil {
+			if err := e.explainReport(deed, item, bodies[i].Data); err != nil {
 				return err
 			}
 		case risk.ItemProtect:
@@ -31,17 +31,17 @@ func (e *Explainer) explainItems(ctx context.Context, d *Deed, items []risk.Item
 			if err != nil {
 				return fmt.Errorf("has a protection that the network would refuse: %w", err)
 			}
-			d.addEffect("protects %s until %s: reports alone stop none of its payments. It covers %q; comment: %q",
+			deed.addEffect("protects %s until %s: reports alone stop none of its payments. It covers %q; comment: %q",
 				"将%s列入保护名单，至 %s 止：仅凭报送信息不会拦截其交易。保护范围：%q；备注：%q",
 				e.describeSubject(item.Kind, item.Scope, content.Token), formatUTC(item.Expiry), content.Covers, content.Comment)
 		case risk.ItemUnprotect:
-			d.addEffect("ends protection %s%s; note: %q", "终止保护 %s%s；备注：%q", item.Target, describeProtection(protections, item.Target), text)
+			deed.addEffect("ends protection %s%s; note: %q", "终止保护 %s%s；备注：%q", item.Target, describeProtection(protections, item.Target), text)
 		case risk.ItemLift:
-			d.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Word(item.Reason.String()), text)
+			deed.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Word(item.Reason.String()), text)
 		case risk.ItemSuspend:
-			d.addEffect("suspends listing %s; note: %q", "暂停名单记录 %s；备注：%q", item.Target, text)
+			deed.addEffect("suspends listing %s; note: %q", "暂停名单记录 %s；备注：%q", item.Target, text)
 		case risk.ItemResume:
-			d.addEffect("resumes listing %s; note: %q", "恢复名单记录 %s；备注：%q", item.Target, text)
+			deed.addEffect("resumes listing %s; note: %q", "恢复名单记录 %s；备注：%q", item.Target, text)
 		default:
 			return fmt.Errorf("has an item of operation %d, which this program cannot explain; sign with a newer one", item.Op)
 		}
@@ -50,34 +50,34 @@ func (e *Explainer) explainItems(ctx context.Context, d *Deed, items []risk.Item
 }
 
 func describeProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
-	at := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
-	if at < 0 {
+	index := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
+	if index < 0 {
 		return Say(", which the network does not know", "（网络中没有该保护记录）")
 	}
-	kind, _ := risk.ParseKind(protections[at].Kind)
-	return Say(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[at].Kind, kindText(kind), protections[at].Covers)
+	kind, _ := risk.ParseKind(protections[index].Kind)
+	return Say(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[index].Kind, kindText(kind), protections[index].Covers)
 }
 
-func (e *Explainer) explainReport(d *Deed, item *risk.Item, data []byte) error {
+func (e *Explainer) explainReport(deed *Deed, item *risk.Item, data []byte) error {
 	body, err := risk.DecodeListingBody(data)
 	if err != nil {
 		return fmt.Errorf("has a report that the network would refuse: %w", err)
 	}
 	subject := e.describeSubject(item.Kind, item.Scope, body.Token)
 	if item.Op == risk.ItemAlso {
-		d.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
+		deed.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
 		return nil
 	}
 	note := Say("", "")
 	if body.Note != "" || body.NoteZH != "" {
 		note = Say("; note: %q", "；备注：%q", body.Note+body.NoteZH)
 	}
-	victim := Say("", "")
+	victimNote := Say("", "")
 	if body.Part == risk.PartVictim {
-		victim = Say("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
+		victimNote = Say("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
 	}
-	d.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
+	deed.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
 		"将%s列入%s名单，至 %s 止：风险类型代码 %02d，等级 %d，建议措施 %s，信息来源 %s%s%s",
-		subject, Word(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Word(body.Action.String()), Word(item.Origin.Kind.String()), victim, note)
+		subject, Word(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Word(body.Action.String()), Word(item.Origin.Kind.String()), victimNote, note)
 	return nil
 }

@@ -8,11 +8,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// VerifyEpochCanOpen returns an error if the network would not open an epoch with this number now.
+// VerifyEpochCanOpen returns an error if the network would refuse to open the epoch. An epoch is
+// the period during which one token key is in use.
 func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error {
 	openEpochs := network.Epochs
 	if len(openEpochs) == 0 {
-		return nil // a node without a network refuses the command itself
+		return nil // no network yet; the node rejects the command itself
 	}
 	oldest, next := slices.Min(openEpochs), slices.Max(openEpochs)+1
 	switch {
@@ -26,8 +27,7 @@ func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error 
 	return nil
 }
 
-// VerifyEpochCanClose returns an error if the network would not close the epoch with this number
-// now.
+// VerifyEpochCanClose returns an error if the network would refuse to close the epoch.
 func VerifyEpochCanClose(network *apiv1.NetworkResponse, epoch risk.Epoch) error {
 	openEpochs := network.Epochs
 	if len(openEpochs) == 0 {

@@ -13,7 +13,7 @@ func TestOnlyNextEpochOpensAndOnlyOldestCloses(t *testing.T) {
 	for _, c := range []struct {
 		openEpochs            []uint32
 		epoch                 risk.Epoch
-		openError, closeError string // parts of the errors, or empty
+		openError, closeError string // substring of the error; empty for success
 	}{
 		{[]uint32{1}, 1, "epoch 1 is open already", "epoch 1 is the only one"},
 		{[]uint32{1}, 2, "", "epoch 2 is not open"},
@@ -29,7 +29,7 @@ func TestOnlyNextEpochOpensAndOnlyOldestCloses(t *testing.T) {
 			want string
 		}{"open": {explain.VerifyEpochCanOpen(network, c.epoch), c.openError}, "close": {explain.VerifyEpochCanClose(network, c.epoch), c.closeError}} {
 			if (result.err == nil) != (result.want == "") || result.err != nil && !strings.Contains(result.err.Error(), result.want) {
-				t.Errorf("%s epoch %d while %v are open: the error is %v, want %q", action, c.epoch, c.openEpochs, result.err, result.want)
+				t.Errorf("%s epoch %d while %v are open: got error %v, want %q", action, c.epoch, c.openEpochs, result.err, result.want)
 			}
 		}
 	}

@@ -7,20 +7,19 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// kindsInEnglish has the plural of each kind. Subjects of the first four kinds are always payees.
-// Subjects of the other kinds can also be payers.
-var kindsInEnglish = map[risk.Kind]string{
+// englishPlurals maps each kind of subject to its plural. The first four kinds are always payees;
+// the rest can also be payers.
+var englishPlurals = map[risk.Kind]string{
 	risk.KindMerchant: "merchants", risk.KindStore: "stores", risk.KindTerminal: "terminals", risk.KindMiniProgram: "mini programs",
 	risk.KindPerson: "persons", risk.KindCompany: "companies", risk.KindAccount: "accounts", risk.KindCard: "cards",
 	risk.KindPhone: "phones", risk.KindEmail: "e-mail addresses", risk.KindDevice: "devices", risk.KindIP: "IP addresses",
 	risk.KindDomain: "domains", risk.KindURL: "URLs", risk.KindWallet: "wallets", risk.KindAgent: "agents",
 }
 
-// PaidSubjects returns a text with the number of subjects of a list that were in payments, such as
-// "240 of these 3,000 merchants were paid since yesterday 18:00". Kind is zero if there are several
-// kinds.
+// PaidSubjects describes how many subjects of a list took part in payments, such as "240 of these
+// 3,000 merchants were paid since yesterday 18:00". A zero kind means that the kinds are mixed.
 func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) Text {
-	english, chinese := kindsInEnglish[kind], rules.KindInChinese(kind)
+	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)
 	if english == "" {
 		english, chinese = "subjects", "主体"
 	}
@@ -36,16 +35,15 @@ func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) T
 		Many(paid), Many(subjects), english, chinese, formatRecentTime(since, now))
 }
 
-// formatRecentTime formats a time of today or yesterday with this word, and an earlier time with
-// its date.
-func formatRecentTime(at, now time.Time) Text {
-	at = at.In(now.Location())
-	clock := at.Format("15:04")
-	switch at.Format(time.DateOnly) {
+// formatRecentTime formats t using "today" or "yesterday" where possible, and the date otherwise.
+func formatRecentTime(t, now time.Time) Text {
+	t = t.In(now.Location())
+	clock := t.Format("15:04")
+	switch t.Format(time.DateOnly) {
 	case now.Format(time.DateOnly):
 		return Say("%[1]s today", "今天 %[1]s", clock)
 	case now.AddDate(0, 0, -1).Format(time.DateOnly):
 		return Say("yesterday %[1]s", "昨天 %[1]s", clock)
 	}
-	return Say("%[1]s", "%[1]s", at.Format(time.DateOnly+" 15:04"))
+	return Say("%[1]s", "%[1]s", t.Format(time.DateOnly+" 15:04"))
 }

@@ -18,8 +18,8 @@ func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
 	if added := p.To &^ p.From; added != 0 {
 		d.addEffect("new: %s", "新增用途：%s", purposeList(added))
 	}
-	if ended := p.From &^ p.To; ended != 0 {
-		d.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(ended))
+	if removed := p.From &^ p.To; removed != 0 {
+		d.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(removed))
 	}
 	if p.Comment != "" {
 		d.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
@@ -32,7 +32,8 @@ func (e *Explainer) explainPurposes(d *Deed, p *risk.SetPurposes) {
 	}
 }
 
-// explainPurposesEntry explains an inbox entry about the changed purposes of the own institution.
+// explainPurposesEntry explains the inbox entry that an institution receives when its purposes
+// change.
 func explainPurposesEntry(e *apiv1.InboxEntry) Text {
 	text := Say("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", wordList(e.Purposes))
 	if len(e.EndedPurposes) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-func TestRefusalsSayNoMoreThanIsKnown(t *testing.T) {
+func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	for want, r := range map[string]*apiv1.Refusals{
 		"of 9,800 refusals like this the end of 1,240 is known; 94 to 97% of them were fraud":      {Payments: count(9800, 0), Fraud: count(1184, 0), Good: count(56, 0)},
@@ -26,7 +26,7 @@ func TestRefusalsSayNoMoreThanIsKnown(t *testing.T) {
 	requireChinese(t, explain.RefusalGroup(&apiv1.Refusals{Rule: "large"}), explain.RefusalGroup(&apiv1.Refusals{Code: 6}))
 }
 
-func TestSumOfMembersSaysFewWithoutNamingEachRule(t *testing.T) {
+func TestNetworkRefusalsGroupRarelyHitRules(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	lines := explain.NetworkRefusals(&apiv1.RefusalsResult{
 		Reach: &apiv1.Reach{Payments: count(170, 0), Institutions: 2, Quiet: 1, FromMs: 1_800_000_000_000, ToMs: 1_800_003_600_000,
@@ -48,6 +48,6 @@ func TestSumOfMembersSaysFewWithoutNamingEachRule(t *testing.T) {
 	}
 	requireChinese(t, lines...)
 	if explain.NetworkRefusals(nil) != nil {
-		t.Error("a node without a sum of the members says something about them")
+		t.Error("got lines for a nil result, want none")
 	}
 }

@@ -12,25 +12,24 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// maxNamedRules is the largest number of rules that a text names.
-const maxNamedRules = 30
+const maxRulesShown = 30
 
-// Named lists rules by their ids, up to maxNamedRules.
+// Named formats a list of rule ids, truncated after maxRulesShown.
 func Named(ids []string) Text {
-	var list commaList
-	for _, id := range ids[:min(len(ids), maxNamedRules)] {
-		list = append(list, id)
+	var texts commaList
+	for _, id := range ids[:min(len(ids), maxRulesShown)] {
+		texts = append(texts, id)
 	}
-	if more := len(ids) - maxNamedRules; more > 0 {
-		return Say("%s and %d more", "%s 等，另有 %d 条", list, more)
+	if omitted := len(ids) - maxRulesShown; omitted > 0 {
+		return Say("%s and %d more", "%s 等，另有 %d 条", texts, omitted)
 	}
-	return Say("%s", "%s", list)
+	return Say("%s", "%s", texts)
 }
 
 // FieldChange is a changed field of a rule.
 type FieldChange struct{ Rule, Field, Before, After string }
 
-// Difference has the differences between two rule sets. Added and Removed are ids of rules.
+// Difference describes how two rule sets differ. Added and Removed hold rule ids.
 type Difference struct {
 	Added, Removed []string
 	Changed        []FieldChange
@@ -49,10 +48,10 @@ func Compare(before, after *rules.Set) Difference {
 			difference.Added = append(difference.Added, rule.ID)
 			continue
 		}
-		a, b := ruleFields(oldRule), ruleFields(rule)
-		for i := range a {
-			if a[i] != b[i] {
-				difference.Changed = append(difference.Changed, FieldChange{rule.ID, a[i].name, a[i].value, b[i].value})
+		oldFields, newFields := ruleFields(oldRule), ruleFields(rule)
+		for i := range oldFields {
+			if oldFields[i] != newFields[i] {
+				difference.Changed = append(difference.Changed, FieldChange{rule.ID, oldFields[i].name, oldFields[i].value, newFields[i].value})
 			}
 		}
 	}
@@ -80,10 +79,10 @@ func Summary(before, after *rules.Set) (texts []Text) {
 		oldRules[r.ID] = r
 	}
 	if n := len(difference.Removed); n > 0 {
-		add("%[1]s %[3]s: %[2]s", "停用 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Removed), chooseForm(n, "ends", "end"))
+		add("%[1]s %[3]s: %[2]s", "停用 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Removed), pluralize(n, "ends", "end"))
 	}
 	if n := len(difference.Added); n > 0 {
-		add("%[1]s %[3]s new: %[2]s", "新增 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Added), chooseForm(n, "is", "are"))
+		add("%[1]s %[3]s new: %[2]s", "新增 %[1]s：%[2]s", countText(n, "rule", "条规则"), Named(difference.Added), pluralize(n, "is", "are"))
 	}
 	for _, rule := range after.Rules {
 		if oldRule := oldRules[rule.ID]; oldRule != nil {
@@ -93,8 +92,8 @@ func Summary(before, after *rules.Set) (texts []Text) {
 		}
 	}
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
-		if a, b := before.OnError[phase], after.OnError[phase]; a != b {
-			add("a rule that fails in phase %s advises %s instead of %s", "%s阶段规则执行出错时，建议措施为“%s”，原为“%s”", Word(phase.String()), Word(b.String()), Word(a.String()))
+		if oldAdvice, newAdvice := before.OnError[phase], after.OnError[phase]; oldAdvice != newAdvice {
+			add("a rule that fails in phase %s advises %s instead of %s", "%s阶段规则执行出错时，建议措施为“%s”，原为“%s”", Word(phase.String()), Word(newAdvice.String()), Word(oldAdvice.String()))
 		}
 	}
 	if before.UTCOffset != after.UTCOffset {
@@ -106,8 +105,7 @@ func Summary(before, after *rules.Set) (texts []Text) {
 	return texts
 }
 
-// chooseForm returns the singular form of a word if n is 1, and the plural form otherwise.
-func chooseForm(n int, singular, plural string) string {
+func pluralize(n int, singular, plural string) string {
 	if n == 1 {
 		return singular
 	}
@@ -138,8 +136,8 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 // NotTried is the text of [Deed.Trial] if nobody has tried a rule set or policy on past payments.
 const NotTried = "not tried"
 
-// trialResult returns the result of the trial in the draft. It returns [NotTried] if the draft has
-// no trial, or the trial of another rule set.
+// trialResult returns the trial result attached to the draft. A trial replays past payments against
+// a rule set. If the draft has no trial of this program, trialResult returns [NotTried].
 func (e *Explainer) trialResult(program *rules.Program) string {
 	if e.trial != nil && e.trial.Set == program.Hash().String() {
 		return oneLine(e.trial.Text)
@@ -147,19 +145,18 @@ func (e *Explainer) trialResult(program *rules.Program) string {
 	return NotTried
 }
 
-// explainActivate explains a command that activates a rule set on every node at once.
-func (e *Explainer) explainActivate(ctx context.Context, d *Deed, version uint32) error {
+// explainActivateCommand explains a command that activates a rule set on every node at once.
+func (e *Explainer) explainActivateCommand(ctx context.Context, deed *Deed, version uint32) error {
 	sets, err := e.node.RuleSets(ctx)
 	if err != nil {
 		return err
 	}
-	return e.explainActivation(ctx, d, sets, &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: risk.DefaultStopLimit})
+	return e.explainActivation(ctx, deed, sets, &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: risk.DefaultStopLimit})
 }
 
-// explainActivation explains a rule set that becomes active, and how it differs from the present
-// one.
-func (e *Explainer) explainActivation(ctx context.Context, d *Deed, sets *apiv1.RuleSetsResponse, p *risk.StageRules) error {
-	version := p.Version
+// explainActivation explains the activation of a rule set and how it differs from the current set.
+func (e *Explainer) explainActivation(ctx context.Context, deed *Deed, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
+	version := params.Version
 	source, err := e.node.RuleSource(ctx, version)
 	if err != nil {
 		return err
@@ -168,24 +165,24 @@ func (e *Explainer) explainActivation(ctx context.Context, d *Deed, sets *apiv1.
 	if err != nil {
 		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer one", version, err)
 	}
-	d.Set, d.Trial = version, e.trialResult(program)
-	d.addReplacement(p, program.Name(), len(program.Rules()), sets.Active)
+	deed.Set, deed.Trial = version, e.trialResult(program)
+	deed.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
-		d.Warnings = append(d.Warnings, Say("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
+		deed.Warnings = append(deed.Warnings, Say("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
 	}
-	d.Warnings = append(d.Warnings, ComeBack(sets, version, program.Rules())...)
+	deed.Warnings = append(deed.Warnings, ComeBack(sets, version, program.Rules())...)
 	if sets.Active == 0 {
 		return nil
 	}
-	if err := e.explainChanges(ctx, d, source, sets.Active); err != nil {
+	if err := e.explainChanges(ctx, deed, source, sets.Active); err != nil {
 		return err
 	}
-	d.addStopLimit(p, sets.Active)
+	deed.addStopLimit(params, sets.Active)
 	return nil
 }
 
 // explainChanges explains the differences between the source of a rule set and the active rule set.
-func (e *Explainer) explainChanges(ctx context.Context, d *Deed, source []byte, active uint32) error {
+func (e *Explainer) explainChanges(ctx context.Context, deed *Deed, source []byte, active uint32) error {
 	after, err := rules.Parse(source)
 	if err != nil {
 		return err
@@ -202,22 +199,22 @@ func (e *Explainer) explainChanges(ctx context.Context, d *Deed, source []byte, 
 	if len(changes) == 0 {
 		changes = []Text{Say("the rules are the same", "规则没有变化")}
 	}
-	d.Does = append(d.Does, changes...)
+	deed.Does = append(deed.Does, changes...)
 	oldConditions := map[string]string{}
 	for _, r := range before.Rules {
 		oldConditions[r.ID] = r.When
 	}
 	for _, rule := range after.Rules {
-		if oldCondition, isKnown := oldConditions[rule.ID]; !isKnown || oldCondition != rule.When {
-			d.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Word(rule.Advice.String()), rule.When)
+		if oldCondition, existed := oldConditions[rule.ID]; !existed || oldCondition != rule.When {
+			deed.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Word(rule.Advice.String()), rule.When)
 		}
 	}
 	return nil
 }
 
-// ComeBack warns of rules that are switched off now, and would be on again when another rule set
-// becomes active.
-func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (list []Text) {
+// ComeBack warns about rules that are switched off now but would run again if the given version
+// were activated.
+func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (texts []Text) {
 	hashes := map[uint32]string{}
 	for _, set := range sets.RuleSets {
 		hashes[set.Version] = string(set.Hash)
@@ -227,14 +224,14 @@ func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule)
 	}
 	for _, off := range sets.Off {
 		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == off.Rule }) {
-			list = append(list, Say("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", off.Rule, formatUTC(off.UntilMs)))
+			texts = append(texts, Say("rule %s is off until %s, but this set has it too, and there it would be on at once", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", off.Rule, formatUTC(off.UntilMs)))
 		}
 	}
-	return list
+	return texts
 }
 
-// WasInForce reports whether a rule set with this source was active before. If it was, the network
-// needs only one signature to activate it again.
+// WasInForce reports whether a rule set with this source has ever been active. Reactivating such a
+// set needs only one signature.
 func WasInForce(sets *apiv1.RuleSetsResponse, source []byte) bool {
 	hash := sha256.Sum256(source)
 	return slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool {
@@ -242,7 +239,7 @@ func WasInForce(sets *apiv1.RuleSetsResponse, source []byte) bool {
 	})
 }
 
-// RuleInForce finds a rule in the active rule set, which has this version.
+// RuleInForce looks up a rule by id. The version must be the active rule set's.
 func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*rules.Rule, error) {
 	source, err := node.RuleSource(ctx, version)
 	if err != nil {
@@ -262,26 +259,26 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 	return nil, fmt.Errorf("rule: rule set %d, which is in force, has no rule %q%s", version, id, rules.Suggest(id, ids))
 }
 
-// explainRules explains commands that switch one rule, restore an earlier rule set, or move a rule
-// set to another stage.
-func (e *Explainer) explainRules(ctx context.Context, d *Deed, params risk.Params) error {
+// explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
+// change the rollout stage of a rule set.
+func (e *Explainer) explainRules(ctx context.Context, deed *Deed, params risk.Params) error {
 	if p, ok := params.(*risk.StageRules); ok {
-		return e.explainStage(ctx, d, p)
+		return e.explainStage(ctx, deed, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		d.addEffect("brings rule set %d back on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
+		deed.addEffect("brings rule set %d back on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)
 	if !ok || p.Millis == 0 {
-		d.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
+		deed.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
 		return nil
 	}
-	d.addEffect("turns rule %s of rule set %d off for %gh, from when it is sent: every node skips it", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
+	deed.addEffect("turns rule %s of rule set %d off for %gh, from when it is sent: every node skips it", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {
-		d.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Word(rule.Advice.String()), rule.When)
+		deed.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Word(rule.Advice.String()), rule.When)
 	}
 	return err
 }

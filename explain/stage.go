@@ -9,25 +9,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FormatMillionths writes a share of all payments, which is in millionths.
+// FormatMillionths formats a fraction given in millionths as a percentage.
 func FormatMillionths(millionths uint32) string {
 	return strconv.FormatFloat(float64(millionths)/10_000, 'f', -1, 64) + "%"
 }
 
-// StoppedShare returns the share of all payments that the new rules of a trial would have stopped
-// and that the active set lets through, in millionths. A trial calculates the answers that a rule
-// set would have given to past payments. Known is false if the trial has seen no payments, or if
-// members have reported the number of stopped payments only as "few".
-func StoppedShare(t *apiv1.TrialResult) (millionths uint32, known bool) {
-	all, stopped := t.GetReach().GetPayments().GetPayments(), t.GetStopped().GetAll().GetAll()
-	if all == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
+// StoppedShare returns the fraction of all payments, in millionths, that pass today but that the
+// new rules would stop. The figures come from a trial, which replays past payments against a rule
+// set.
+//
+// It returns false if the trial covered no payments, or if members reported the stopped payments
+// only as "few".
+func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
+	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll()
+	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
 		return 0, false
 	}
-	return uint32(min(1_000_000, 1_000_000*stopped.GetPayments()/all)), true
+	return uint32(min(1_000_000, 1_000_000*stopped.GetPayments()/total)), true
 }
 
-// Stage explains at which nodes a staged rule set (a new set before it is active everywhere) is in
-// force, and where it runs in shadow, which means without effect on answers.
+// Stage explains where a rule set is in force during its rollout, and where it runs in shadow.
+// Rules in shadow are evaluated but do not affect answers.
 func Stage(s *apiv1.StagedRules) Text {
 	if s.GetStage() == risk.RulesAtSomeInstitutions.String() {
 		return Say("in force at %s, in shadow elsewhere", "已在%s启用，其他节点影子运行", institutionList(s.GetInstitutions()))
@@ -42,7 +44,7 @@ func institutionList(names []string) (list commaList) {
 	return list
 }
 
-// explainStage explains a command that moves a rule set from stage to stage.
+// explainStage explains a command that changes the rollout stage of a rule set.
 func (e *Explainer) explainStage(ctx context.Context, d *Deed, p *risk.StageRules) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
@@ -66,8 +68,8 @@ func (e *Explainer) explainStage(ctx context.Context, d *Deed, p *risk.StageRule
 	return e.explainActivation(ctx, d, sets, p)
 }
 
-// InstitutionsWithoutNodes returns the institutions that have no node. Perhaps their names are
-// misspelt.
+// InstitutionsWithoutNodes returns the names that match no node's institution. They are probably
+// misspelled.
 func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (missing []string, err error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -84,16 +86,15 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 	return missing, nil
 }
 
-// addStopLimit explains how many more payments a rule set is allowed to stop than the set before
-// it.
+// addStopLimit explains how many more payments a rule set may stop than its predecessor.
 func (d *Deed) addStopLimit(p *risk.StageRules, previousVersion uint32) {
 	d.addEffect("it is allowed to stop %s more of all payments than rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimit), previousVersion)
 }
 
 // addReplacement explains which rule set becomes active, and which one it replaces.
-func (d *Deed) addReplacement(p *risk.StageRules, name string, rules int, previousVersion uint32) {
-	set := Say("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(rules, "rule", "条规则"))
+func (d *Deed) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
+	set := Say("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
 		d.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)
 		return

@@ -6,38 +6,38 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// tenthsTexts has the texts for a number of payments out of ten.
-var tenthsTexts = [...]Text{
+// fractionTexts describes a fraction, indexed by tenths.
+var fractionTexts = [...]Text{
 	1: Say("one of ten", "约一成"), 2: Say("two of ten", "约两成"), 3: Say("three of ten", "约三成"), 4: Say("four of ten", "约四成"), 5: Say("half", "约一半"),
 	6: Say("six of ten", "约六成"), 7: Say("seven of ten", "约七成"), 8: Say("eight of ten", "约八成"), 9: Say("nine of ten", "约九成"), 10: Say("nearly all", "几乎全部"),
 }
 
-// explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. The
-// texts have both shares, the start and the cause, such as "0.7% → 94% since 18:02; nine of ten by
-// 3,000 new listings of one reporter".
+// explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
+// shows the old and new share, the start time and the cause, as in "0.7% → 94% since 18:02; nine of
+// ten by 3,000 new listings of one reporter".
 func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	since := time.UnixMilli(entry.SinceMs).Format("15:04")
 	if entry.AtMs-entry.SinceMs >= 24*time.Hour.Milliseconds() {
 		since = apiv1.Moment(entry.SinceMs)
 	}
-	share, listings := tenthsTexts[min(max(entry.Tenths, 1), 10)], countText(int(entry.Count), "new listing", "条新增名单记录")
-	list := []Text{Say("%[1]s → %[2]s since %[3]s", "自 %[3]s 起，被拦截交易的占比由 %[1]s 升至 %[2]s", formatShare(entry.UsualShare), formatShare(entry.Share), since)}
+	fraction, listings := fractionTexts[min(max(entry.Tenths, 1), 10)], countText(int(entry.Count), "new listing", "条新增名单记录")
+	texts := []Text{Say("%[1]s → %[2]s since %[3]s", "自 %[3]s 起，被拦截交易的占比由 %[1]s 升至 %[2]s", formatShare(entry.UsualShare), formatShare(entry.Share), since)}
 	switch entry.Reason {
 	case "listings":
 		if entry.Reporter == "" {
-			return append(list, Say("%[1]s by %[2]s of your own", "其中%[1]s源于本机构的 %[2]s", share, listings))
+			return append(texts, Say("%[1]s by %[2]s of your own", "其中%[1]s源于本机构的 %[2]s", fraction, listings))
 		}
-		return append(list, Say("%[1]s by %[2]s of one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", share, listings))
+		return append(texts, Say("%[1]s by %[2]s of one reporter; the hub was informed", "其中%[1]s源于同一报送机构的 %[2]s；已提示清算机构", fraction, listings))
 	case "rules":
-		return append(list, Say("%[1]s since rules have changed", "其中%[1]s发生在规则变更之后", share))
+		return append(texts, Say("%[1]s since rules have changed", "其中%[1]s发生在规则变更之后", fraction))
 	case "exceptions":
-		return append(list, Say("%[1]s by exceptions of your own", "其中%[1]s源于本机构的例外设置", share))
+		return append(texts, Say("%[1]s by exceptions of your own", "其中%[1]s源于本机构的例外设置", fraction))
 	}
-	return append(list, Say("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
+	return append(texts, Say("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
 
-// explainListingHint explains a hint that listings stop too many payments. The text adds that
-// nobody has verified the hint, because a member could make it up.
+// explainListingHint explains a member's claim that some listings stop too many payments. The claim
+// could be false, so the text marks it as unverified.
 func explainListingHint(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {

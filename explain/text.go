@@ -1,8 +1,6 @@
-// Package explain describes, in English and Chinese, the effects of the hub's commands, the
-// differences between two rule sets, and the results of trials.
-//
-// The command line and the console both use it, so a person reads the same text in both before
-// signing. The texts are made from the signed bytes and the current state of the network.
+// Package explain describes the hub's commands, changes to rule sets, and trial results in English
+// and Chinese. The command line and the console both use it, so signers read the same description
+// in either. Descriptions are derived from the signed bytes and the current state of the network.
 package explain
 
 import (
@@ -10,9 +8,9 @@ import (
 	"strings"
 )
 
-// Text is a text in English and Chinese.
+// Text is a message that can be rendered in English or Chinese.
 type Text struct {
-	english, chinese string // formats of package fmt for the same arguments
+	english, chinese string // fmt format strings; both use args
 	args             []any
 }
 
@@ -33,7 +31,7 @@ func (t Text) String() string { return t.In(false, func(w string) string { retur
 // Chinese returns the Chinese text, with the words of the protocol unchanged.
 func (t Text) Chinese() string { return t.In(true, func(w string) string { return w }) }
 
-// In returns the text in Chinese or in English. The function translate translates each [Word].
+// In renders the text in Chinese or English. It calls translate for each [Word].
 func (t Text) In(isChinese bool, translate func(string) string) string {
 	format := t.english
 	if isChinese {
@@ -72,7 +70,7 @@ func wordList(names []string) (list commaList) {
 	return list
 }
 
-// Strings returns the English of each text.
+// Strings renders each text in English.
 func Strings(texts []Text) []string {
 	out := make([]string, 0, len(texts))
 	for _, t := range texts {
@@ -104,6 +102,6 @@ func countText(n int, english, chinese string) Text {
 	return Say("%[1]s", "%[2]s", Counted(n, english), Many(n)+" "+chinese)
 }
 
-// oneLine removes line breaks from a text that somebody else wrote, so that no part of it looks
-// like a line of this program.
+// oneLine removes line breaks from untrusted text, so that it cannot pose as a line of this
+// program's output.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -15,7 +15,7 @@ func TestPolicyTrialCountsPaymentsWithoutAResult(t *testing.T) {
 	text := explain.Trial(result)
 	for _, want := range []string{"; would let few through that are stopped today: few proved fraudulent", "; not known for 3,930+few payments, because"} {
 		if !strings.Contains(text.String(), want) {
-			t.Errorf("%s; want %s", text, want)
+			t.Errorf("got %s, want %s", text, want)
 		}
 	}
 	requireChinese(t, text, explain.UnknownPayments(result))

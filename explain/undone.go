@@ -6,22 +6,22 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// explainUndone explains an inbox entry whose reports were undone, and names the institution that
-// has undone them. For an open entry it also asks the reader to review a measure (what the
-// institution did because of the report).
+// explainUndone explains an inbox entry whose reports were undone, and by whom. If the entry is
+// open, it also asks the reader to review any measure taken because of the reports, such as holding
+// money.
 func explainUndone(entry *apiv1.InboxEntry) Text {
-	reports := Say("report", "报送")
+	noun := Say("report", "报送")
 	if entry.UndoTo > 0 {
-		reports = Say("import", "批量导入")
+		noun = Say("import", "批量导入")
 	}
-	text := Say("this %[1]s was a mistake and was undone", "该%[1]s有误，已撤回", reports)
+	text := Say("this %[1]s was a mistake and was undone", "该%[1]s有误，已撤回", noun)
 	switch {
 	case entry.UndoneBy == "hub":
-		text = Say("the hub has undone this %[1]s as a mistake", "清算机构已将该%[1]s作为误报撤回", reports)
+		text = Say("the hub has undone this %[1]s as a mistake", "清算机构已将该%[1]s作为误报撤回", noun)
 	case entry.UndoneBy == "reporter" && entry.Reporter == "":
-		text = Say("you have undone this %[1]s as a mistake", "贵机构已将该%[1]s作为误报撤回", reports)
+		text = Say("you have undone this %[1]s as a mistake", "贵机构已将该%[1]s作为误报撤回", noun)
 	case entry.UndoneBy == "reporter":
-		text = Say("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", reports)
+		text = Say("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
 	}
 	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
 	switch measure := Word(entry.Action); {
@@ -37,11 +37,10 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	return Say("%[1]s; if you have taken a measure, end it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
-// explainImport returns a text with the number of the institution's customers that one import has
-// listed.
+// explainImport describes how many of the institution's customers a single import listed.
 func explainImport(e *apiv1.InboxEntry) Text {
 	kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
-	english, chinese := kindsInEnglish[kind], rules.KindInChinese(kind)
+	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)
 	if english == "" {
 		english, chinese = "customers", "客户"
 	}
