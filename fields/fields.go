@@ -1,6 +1,6 @@
-// Package fields describes messages field by field: the name of a field in JSON, its label in English and Chinese, how
-// it is shown, and how it is read from the text of a person. The command line, the console and their files read the
-// same tables.
+// Package fields describes each field of a message: its JSON name, its English and Chinese labels,
+// and how it is displayed and parsed. The command line, the console, and file import and export
+// share these descriptions.
 package fields
 
 import (
@@ -17,18 +17,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Table has the fields of the message M, in the order of its JSON.
+// Table lists the fields of message type M in JSON order.
 type Table[M any] []Field[M]
 
 // Field describes one field of the message M.
 type Field[M any] struct {
-	Name             string // name in JSON, which also selects the column of a file
+	Name             string // JSON name; also selects a column in a file
 	JSON             Presence
 	English, Chinese string // the label; empty if only programs read the field
 	Value            func(M) Value
 }
 
-// Presence says when a message in JSON has a field: always, only if the field is not empty, or never.
+// Presence specifies when a field appears in JSON: always, only if it is not empty, or never.
 type Presence uint8
 
 const (
@@ -37,13 +37,13 @@ const (
 	Never
 )
 
-// Value is a value for programs (JSON) and for people (Text).
+// Value holds a field's value in two forms: JSON for programs and Text for people.
 type Value struct {
 	JSON any
 	Text explain.Text
 }
 
-// Object is a message in JSON.
+// Object is a message encoded as JSON.
 type Object struct{ text []byte }
 
 func (o Object) MarshalJSON() ([]byte, error) { return o.text, nil }
@@ -59,7 +59,7 @@ func (t Table[M]) Object(m M) Object {
 				out.WriteByte(',')
 			}
 			fmt.Fprintf(out, "%q:", f.Name)
-			_ = encoder.Encode(v.JSON)  // texts and numbers cannot fail
+			_ = encoder.Encode(v.JSON)  // encoding strings and numbers cannot fail
 			out.Truncate(out.Len() - 1) // Encode adds a line break
 		}
 	}
@@ -68,9 +68,9 @@ func (t Table[M]) Object(m M) Object {
 }
 
 // Objects returns several messages as JSON.
-func (t Table[M]) Objects(list []M) []Object {
-	objects := make([]Object, len(list))
-	for i, m := range list {
+func (t Table[M]) Objects(messages []M) []Object {
+	objects := make([]Object, len(messages))
+	for i, m := range messages {
 		objects[i] = t.Object(m)
 	}
 	return objects
@@ -80,8 +80,7 @@ func isEmpty(value any) bool {
 	return value == "" || value == false || value == int64(0) || value == uint32(0)
 }
 
-// Text returns the field with the given name as text for people. It is empty if JSON leaves the
-// field out because it is empty.
+// Text returns the named field of m for display. It is empty if the field is IfSet and unset.
 func (t Table[M]) Text(m M, name string) explain.Text {
 	for _, f := range t {
 		if f.Name == name {
@@ -93,24 +92,23 @@ func (t Table[M]) Text(m M, name string) explain.Text {
 	return explain.Text{}
 }
 
-// Sheet returns messages as a table. It has a column for each given name, and the labels in its
-// first line.
-func (t Table[M]) Sheet(list []M, translate func(explain.Text) string, names ...string) [][]string {
-	sheet := make([][]string, 1+len(list))
+// Sheet returns the messages as rows, with one column per name. The first row holds the labels.
+func (t Table[M]) Sheet(messages []M, translate func(explain.Text) string, names ...string) [][]string {
+	sheet := make([][]string, 1+len(messages))
 	for _, name := range names {
 		for _, f := range t {
 			if f.Name == name {
 				sheet[0] = append(sheet[0], translate(explain.Say(f.English, f.Chinese)))
 			}
 		}
-		for i, m := range list {
+		for i, m := range messages {
 			sheet[1+i] = append(sheet[1+i], translate(t.Text(m, name)))
 		}
 	}
 	return sheet
 }
 
-// Labels returns the Chinese label for each English one.
+// Labels maps English labels to Chinese labels.
 func (t Table[M]) Labels() map[string]string {
 	labels := map[string]string{}
 	for _, f := range t {
@@ -121,23 +119,23 @@ func (t Table[M]) Labels() map[string]string {
 	return labels
 }
 
-func sameText(text string) explain.Text { return explain.Say(text, text) }
+func untranslated(text string) explain.Text { return explain.Say(text, text) }
 
-// plainValue returns the Value function of a field that programs and people read in the same form.
+// plainValue returns a Field.Value that needs no special formatting.
 func plainValue[M, V any](get func(M) V) func(M) Value {
-	return func(m M) Value { return Value{get(m), sameText(fmt.Sprint(get(m)))} }
+	return func(m M) Value { return Value{get(m), untranslated(fmt.Sprint(get(m)))} }
 }
 
-// inBothLanguages returns the Value function of a field with a text in each language. Older nodes send only the
-// English text.
-func inBothLanguages[M any](english, chinese func(M) string) func(M) Value {
+// bilingualValue returns a Field.Value for text that exists in both languages. It falls back to
+// English, because older nodes send no Chinese.
+func bilingualValue[M any](english, chinese func(M) string) func(M) Value {
 	return func(m M) Value { return Value{english(m), explain.Say(english(m), cmp.Or(chinese(m), english(m)))} }
 }
 
-// timeValue returns the Value function of a field with a time in Unix milliseconds. People read the time in the
-// time zone of this machine.
+// timeValue returns a Field.Value for Unix milliseconds. The time is displayed in the local time
+// zone.
 func timeValue[M any](get func(M) int64) func(M) Value {
-	return func(m M) Value { return Value{apiv1.Moment(get(m)), sameText(timeText(get(m)))} }
+	return func(m M) Value { return Value{apiv1.Moment(get(m)), untranslated(timeText(get(m)))} }
 }
 
 func timeText(millis int64) string {
@@ -147,46 +145,46 @@ func timeText(millis int64) string {
 	return time.UnixMilli(millis).Format("2006-01-02 15:04:05 -07:00")
 }
 
-// amountValue returns the Value function of a field with an amount in minor units. People read the amount in the
-// main unit and without commas, so that spreadsheets can add it up.
+// amountValue returns a Field.Value for an amount in minor units. The amount is displayed in major
+// units and without commas, so that spreadsheets can sum it.
 func amountValue[M any](minor func(M) int64, currency func(M) string) func(M) Value {
 	return func(m M) Value {
-		return Value{minor(m), sameText(strings.ReplaceAll(figures.Money(minor(m), currency(m)), ",", ""))}
+		return Value{minor(m), untranslated(strings.ReplaceAll(figures.Money(minor(m), currency(m)), ",", ""))}
 	}
 }
 
 func riskTypeValue[M any](get func(M) uint32) func(M) Value {
 	return func(m M) Value {
 		v := plainValue(get)(m)
-		if name, known := risk.RiskTypeOf(uint16(min(get(m), 0xffff))); known {
+		if name, ok := risk.RiskTypeOf(uint16(min(get(m), 0xffff))); ok {
 			v.Text = explain.Say(name.English, name.Chinese)
 		}
 		return v
 	}
 }
 
-// Directions are the words for messages from and to another institution.
+// Directions holds the labels for received and sent messages.
 var Directions = Words{{"received", "received", "本机构收到"}, {"sent", "sent", "本机构发出"}}
 
-// directionValue returns the Value function of a field that says whether this institution has received or sent a
-// message.
-func directionValue[M any](received func(M) bool) func(M) Value {
+// directionValue returns a Field.Value that shows whether a message was received or sent.
+func directionValue[M any](isReceived func(M) bool) func(M) Value {
 	return func(m M) Value {
 		label := Directions[0]
-		if !received(m) {
+		if !isReceived(m) {
 			label = Directions[1]
 		}
 		return Value{label.Name, explain.Say(label.English, label.Chinese)}
 	}
 }
 
-// Word is a word of the protocol with its labels for people.
+// Word is an enumerated protocol value with its display labels.
 type Word struct{ Name, English, Chinese string }
 
-// Words are all words that a field can have.
+// Words lists the possible values of a field.
 type Words []Word
 
-// Text returns the label of a word. A word that only newer versions know is shown as it is.
+// Text returns the label for name. An unknown name, such as one from a newer version, is returned
+// unchanged.
 func (w Words) Text(name string) explain.Text {
 	for _, word := range w {
 		if word.Name == name {

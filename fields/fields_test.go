@@ -10,20 +10,20 @@ import (
 
 // Scripts depend on these names and on the order of the fields.
 func TestJSONOfAHoldIsCompatible(t *testing.T) {
-	const at = 1_767_225_600_000
+	const millis = 1_767_225_600_000
 	for _, c := range []struct {
 		hold *apiv1.Hold
 		want string
 	}{
 		{&apiv1.Hold{}, `{"id":"","cursor":0,"partner":"","direction":"sent","state":"","order":"","amount":0,"currency":"","code":0,"asked_at":"","answer_by":"","delivered":false}`},
-		{&apiv1.Hold{Id: "8c1f", Cursor: 7, Partner: "a<b", Received: true, State: "held", Order: "T-1", Amount: 500, Currency: "CNY", Code: 12, Words: "two\nlines", AskedAtMs: at, AnswerByMs: at, Hours: 24, Reference: "No. 7",
-			WantedUntilMs: at, Held: 400, HeldUntilMs: at, Reason: "court", AnswerWords: "yes", Delivered: true, ToDo: "release", Withdrawn: true, AllowedBy: "li", EndedAtMs: at, Waits: "n3", Longer: "asked", Said: 3, WaitsInChinese: "n3"},
+		{&apiv1.Hold{Id: "8c1f", Cursor: 7, Partner: "a<b", Received: true, State: "held", Order: "T-1", Amount: 500, Currency: "CNY", Code: 12, Words: "two\nlines", AskedAtMs: millis, AnswerByMs: millis, Hours: 24, Reference: "No. 7",
+			WantedUntilMs: millis, Held: 400, HeldUntilMs: millis, Reason: "court", AnswerWords: "yes", Delivered: true, ToDo: "release", Withdrawn: true, AllowedBy: "li", EndedAtMs: millis, Waits: "n3", Longer: "asked", Said: 3, WaitsInChinese: "n3"},
 			`{"id":"8c1f","cursor":7,"partner":"a<b","direction":"received","state":"held","order":"T-1","amount":500,"currency":"CNY","code":12,"words":"two\nlines","asked_at":"2026-01-01T00:00:00Z",` +
 				`"answer_by":"2026-01-01T00:00:00Z","hours":24,"reference":"No. 7","wanted_until":"2026-01-01T00:00:00Z","held":400,"held_until":"2026-01-01T00:00:00Z","reason":"court","answer_words":"yes","delivered":true,` +
 				`"waits":"n3","to_do":"release","withdrawn":true,"allowed_by":"li","ended_at":"2026-01-01T00:00:00Z","longer":"asked"}`},
 	} {
 		if got := string(Hold.Object(c.hold).text); !json.Valid([]byte(got)) || got != c.want {
-			t.Errorf("%s\nwant\n%s", got, c.want)
+			t.Errorf("got\n%s\nwant\n%s", got, c.want)
 		}
 	}
 }

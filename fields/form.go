@@ -16,26 +16,26 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Form has the fields of the message M that a person fills in, in the order in which they are read.
+// Form lists the fields of message type M that a user fills in, in parsing order.
 type Form[M any] []Input[M]
 
-// Input is a field that a person fills in: with a flag, in a column of a table, or on a page.
+// Input is a field that a user sets with a flag, in a table column, or on a console page.
 type Input[M any] struct {
-	listfile.Field                // the name of the field, and the titles of its column
-	English, Chinese       string // the label; empty if pages do not ask for the field, or in a special way
-	Type, Default, Example string // for pages: "number", "date" or empty; the default; a sample
-	Flag                   string // help of its flag; empty if this form defines no flag
-	Advice                 string // advice if a required field is missing; default: "fill it in"
+	listfile.Field                // field name and accepted column titles
+	English, Chinese       string // label; empty if pages omit the field or render it specially
+	Type, Default, Example string // for pages; Type is "number", "date" or ""
+	Flag                   string // flag usage; empty if the form defines no flag
+	Advice                 string // hint for a missing required field; default "fill it in"
 	Set                    func(M, string) error
 }
 
-// Texts has the texts that a person has filled in, by field name.
+// Texts holds a user's input, keyed by field name.
 type Texts map[string]string
 
 func (t Texts) Get(name string) string { return t[name] }
 
-// Read reads the texts that a person has filled in into a message. Errors begin with the name of the field. On a
-// page, the error for a missing field begins with its label instead, because pages do not show the names.
+// Read parses a user's input into m. Errors begin with the field name. Console pages do not show
+// field names, so for page input a missing field is reported by its label.
 func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 	for _, input := range f {
 		text := strings.TrimSpace(texts.Get(input.Name))
@@ -55,8 +55,8 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 	return nil
 }
 
-// Without returns a copy of the form without the named field. The command line reads some fields, such as amounts, in
-// its own way.
+// Without returns a copy of the form without the named field. The command line uses it for fields
+// that it parses itself, such as amounts.
 func (f Form[M]) Without(name string) Form[M] {
 	return slices.DeleteFunc(slices.Clone(f), func(input Input[M]) bool { return input.Name == name })
 }
@@ -69,7 +69,7 @@ func (f Form[M]) Columns() (columns []listfile.Field) {
 	return columns
 }
 
-// Labels returns the Chinese label for each English one.
+// Labels maps English labels to Chinese labels.
 func (f Form[M]) Labels() map[string]string {
 	labels := map[string]string{}
 	for _, input := range f {
@@ -84,12 +84,13 @@ func setText[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return nil }
 }
 
-// setNote reads a note for the partner (the other institution of a hold or warning).
+// setNote returns a setter for a note to the partner, which is the other institution in a hold or
+// warning.
 func setNote[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return ValidNote(text) }
 }
 
-// ValidNote refuses a note that is too long for a partner.
+// ValidNote returns an error if a note is too long to send to a partner.
 func ValidNote(text string) error {
 	if size := len(strings.TrimSpace(text)); size > partner.MaxWords {
 		return bilingual.Errorf("说明共 %d 个字符（%d 字节），最多 %d 字节，即 %d 个汉字", "note: has %d characters, which are %d bytes; at most %d bytes are allowed: %d Chinese characters, or %d Latin letters",
@@ -108,8 +109,8 @@ func setHours[M any](field func(M) *uint32) func(M, string) error {
 	}
 }
 
-// setCode reads the number of a risk type. A text that is no number becomes 0, which the validation
-// refuses.
+// setCode returns a setter for a risk type. Non-numeric input becomes 0, which fails validation
+// later.
 func setCode[M any](field func(M) *uint32) func(M, string) error {
 	return func(m M, text string) error {
 		n, _ := strconv.ParseUint(text, 10, 16)
@@ -122,13 +123,12 @@ func setCurrency[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) (err error) { *field(m), err = client.CurrencyCode(text); return err }
 }
 
-// setAmount reads an amount in the message's currency, which must come before it in the form.
+// setAmount returns a setter for an amount. The currency must precede the amount in the form.
 func setAmount[M any](field func(M) *int64, currency func(M) string) func(M, string) error {
 	return func(m M, text string) (err error) { *field(m), err = Amount("amount", text, currency(m)); return err }
 }
 
-// Amount reads an amount in the main unit of a currency, such as 500.00, and returns it in minor
-// units.
+// Amount parses an amount in major units, such as 500.00, and returns it in minor units.
 func Amount(name, text, currency string) (int64, error) {
 	minor, err := client.Money(text, currency)
 	if err != nil && !strings.HasPrefix(err.Error(), "currency: ") {
@@ -137,7 +137,7 @@ func Amount(name, text, currency string) (int64, error) {
 	return minor, err
 }
 
-// setUntil reads a point in time. A date stands for the end of that day.
+// setUntil returns a setter for a point in time. A date means the end of that day.
 func setUntil[M any](field func(M) *int64) func(M, string) error {
 	return func(m M, text string) (err error) {
 		if *field(m), err = client.ParseUntil(text); err != nil {

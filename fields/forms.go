@@ -13,72 +13,74 @@ import (
 )
 
 type (
-	askRequest        = *apiv1.AskHoldRequest
+	holdRequest       = *apiv1.AskHoldRequest
 	warningRequest    = *apiv1.SendWarningRequest
 	acceptanceRequest = *apiv1.SetAcceptanceRequest
 )
 
-// HoldRequestForm has the fields of a request for a hold: an acquirer should not pay out the money of an order yet.
-// Only tables from the console have the field "direction".
-var HoldRequestForm = Form[askRequest]{
-	// Both institutions know the number that the clearing house or the platform gave the order. The
-	// merchant's own number may be known only to the merchant's acquirer.
+// HoldRequestForm is the form for a hold request, which asks an acquirer not to pay out an order
+// yet. The "direction" field appears only in tables exported from the console.
+var HoldRequestForm = Form[holdRequest]{
+	// Prefer the order number assigned by the clearing house or platform, because both institutions
+	// know it. The merchant's order number may be known only to its acquirer.
 	{Field: listfile.Field{Name: "order", Required: true, Titles: "transaction_id order_number trade_no 订单 订单编号 交易订单号 交易单号 支付订单号 支付单号 平台订单号 微信支付订单号 微信订单号 支付宝交易号",
 		FallbackTitles: "商户订单号 商户订单编号 商户单号 商户交易号 商户流水号 商家订单号 商家订单编号 merchant_order merchant_order_no merchant_order_id merchant_order_number out_trade_no"},
-		English: "Order", Chinese: "订单号", Advice: "give the number of the order", Set: func(in askRequest, text string) (err error) { in.Order, err = client.OrderNumber(text); return err }},
+		English: "Order", Chinese: "订单号", Advice: "give the number of the order", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
 	{Field: listfile.Field{Name: "partner", Required: true, Hint: "or give --partner for all lines", Titles: "acquirer 收单机构 收款机构 合作机构", FallbackTitles: "institution 机构"},
-		English: "Partner", Chinese: "合作机构", Flag: "the `institution` that has the money (required)", Set: setText(func(in askRequest) *string { return &in.Partner })},
+		English: "Partner", Chinese: "合作机构", Flag: "the `institution` that has the money (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
-		English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(in askRequest) *string { return &in.Currency })},
+		English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req holdRequest) *string { return &req.Currency })},
 	{Field: listfile.Field{Name: "amount", Required: true, Hint: "or give --amount-decimal for all lines", PreferredTitles: "止付金额 请求止付金额 申请止付金额 应止付金额 amount_asked_for amount_to_hold hold_amount",
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
-		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(in askRequest) *int64 { return &in.Amount }, askRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(in askRequest) *uint32 { return &in.Code })},
+		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
+	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
 	{Field: listfile.Field{Name: "merchant"}, English: "Merchant, if you know it", Chinese: "商户号（选填）", Example: "0102/4711",
-		Flag: "the merchant's `identifier`, as in a check; the partner gets only its token", Set: func(in askRequest, text string) error { in.Merchant = text; return client.ValidMerchant(text) }},
+		Flag: "the merchant's `identifier`, as in a check; the partner gets only its token", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
-		English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(in askRequest) *string { return &in.Words })},
-	{Field: listfile.Field{Name: "hours"}, English: "Hours, 72 at most", Chinese: "止付时长（小时，最多 72）", Type: "number", Default: "72", Flag: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(in askRequest) *uint32 { return &in.Hours })},
+		English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
+	{Field: listfile.Field{Name: "hours"}, English: "Hours, 72 at most", Chinese: "止付时长（小时，最多 72）", Type: "number", Default: "72", Flag: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
 	{Field: listfile.Field{Name: "reference", Titles: "文书编号 法律文书号 法律文书编号 公安文号 文号 公安机关或法院文书编号 reference_of_police_or_court", FallbackTitles: "case_no case_id 案件编号 案件号"},
-		English: "Reference of police or court", Chinese: "公安机关或法院文书编号", Flag: "the `number` of the document of police or a court, for more than 72 hours", Set: setText(func(in askRequest) *string { return &in.Reference })},
+		English: "Reference of police or court", Chinese: "公安机关或法院文书编号", Flag: "the `number` of the document of police or a court, for more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
 	{Field: listfile.Field{Name: "until", Titles: "截止日期 冻结至 止付至 冻结截止日期 止付截止日期"},
-		English: "The last day that it names", Chinese: "文书载明的截止日期", Type: "date", Flag: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(in askRequest) *int64 { return &in.UntilMs })},
-	{Field: listfile.Field{Name: "direction", Titles: "方向"}, Set: refuseReceived},
+		English: "The last day that it names", Chinese: "文书载明的截止日期", Type: "date", Flag: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
+	{Field: listfile.Field{Name: "direction", Titles: "方向"}, Set: rejectReceivedHold},
 }
 
-// refuseReceived refuses a hold in a table from the console if another institution has requested it.
-func refuseReceived(_ askRequest, direction string) error {
+// rejectReceivedHold returns an error if a table row describes a hold that another institution
+// requested.
+func rejectReceivedHold(_ holdRequest, direction string) error {
 	if direction == "received" || direction == "本机构收到" {
 		return bilingual.Errorf("该止付请求由对方发出，请删除该行", "direction: another institution has asked you for this hold; remove the line")
 	}
 	return nil
 }
 
-// WarningRequestForm has the fields of a warning about suspicious orders, except the numbers of the orders.
+// WarningRequestForm is the form for a warning about suspicious orders. It does not include the
+// order numbers.
 var WarningRequestForm = Form[warningRequest]{
-	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Flag: "the `institution` to warn (required)", Set: setText(func(in warningRequest) *string { return &in.Partner })},
-	{Field: listfile.Field{Name: "code", Required: true}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(in warningRequest) *uint32 { return &in.Code })},
-	{Field: listfile.Field{Name: "note"}, English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(in warningRequest) *string { return &in.Words })},
+	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Flag: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
+	{Field: listfile.Field{Name: "code", Required: true}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(req warningRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "note"}, English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
 }
 
-// AcceptanceForm has the fields for a limit: up to this amount and duration, a partner's holds need no permission by
-// a person.
+// AcceptanceForm sets the amount and duration up to which a partner's holds are approved
+// automatically.
 var AcceptanceForm = Form[acceptanceRequest]{
-	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Set: setText(func(in acceptanceRequest) *string { return &in.Partner })},
-	{Field: listfile.Field{Name: "currency", Required: true}, English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(in acceptanceRequest) *string { return &in.Currency })},
-	{Field: listfile.Field{Name: "amount", Required: true}, English: "Up to this amount", Chinese: "金额上限", Example: "500.00", Set: setAmount(func(in acceptanceRequest) *int64 { return &in.Amount }, acceptanceRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "hours"}, English: "For so many hours at most", Chinese: "时长上限（小时）", Type: "number", Default: "72", Flag: "the longest hold (default 72)", Set: setHours(func(in acceptanceRequest) *uint32 { return &in.Hours })},
+	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Set: setText(func(req acceptanceRequest) *string { return &req.Partner })},
+	{Field: listfile.Field{Name: "currency", Required: true}, English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req acceptanceRequest) *string { return &req.Currency })},
+	{Field: listfile.Field{Name: "amount", Required: true}, English: "Up to this amount", Chinese: "金额上限", Example: "500.00", Set: setAmount(func(req acceptanceRequest) *int64 { return &req.Amount }, acceptanceRequest.GetCurrency)},
+	{Field: listfile.Field{Name: "hours"}, English: "For so many hours at most", Chinese: "时长上限（小时）", Type: "number", Default: "72", Flag: "the longest hold (default 72)", Set: setHours(func(req acceptanceRequest) *uint32 { return &req.Hours })},
 }
 
-// ValidHoldRequest validates a request for a hold by the rules of the node, before the request is sent.
-func ValidHoldRequest(in *apiv1.AskHoldRequest) error {
-	m := partner.NewHoldRequest(in)
-	m.About, m.AtMs = strings.Repeat("0", 2*partner.IDBytes), wallclock.Now().UnixMilli()
-	if _, known := risk.RiskTypeOf(uint16(in.Code)); !known {
-		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", in.Code)
+// ValidHoldRequest applies the node's validation to a hold request before it is sent.
+func ValidHoldRequest(req *apiv1.AskHoldRequest) error {
+	message := partner.NewHoldRequest(req)
+	message.About, message.AtMs = strings.Repeat("0", 2*partner.IDBytes), wallclock.Now().UnixMilli()
+	if _, ok := risk.RiskTypeOf(uint16(req.Code)); !ok {
+		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", req.Code)
 	}
-	if err := partner.Valid(m); err != nil {
+	if err := partner.Valid(message); err != nil {
 		return err
 	}
-	return client.PersonalOrder(in.Order)
+	return client.PersonalOrder(req.Order)
 }

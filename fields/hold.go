@@ -10,7 +10,8 @@ import (
 
 type hold = *apiv1.Hold
 
-// Hold describes the fields of a hold: money of an order that the merchant's institution does not pay out yet.
+// Hold describes the fields of a hold. During a hold, the merchant's institution does not pay out
+// the money for an order.
 var Hold = Table[hold]{
 	{"id", Always, "Id", "编号", plainValue(hold.GetId)},
 	{"cursor", Always, "", "", plainValue(hold.GetCursor)},
@@ -32,12 +33,12 @@ var Hold = Table[hold]{
 	{"reason", IfSet, "Reason", "理由说明", holdReason},
 	{"answer_words", IfSet, "Answer of the acquirer", "收单机构的说明", plainValue(hold.GetAnswerWords)},
 	{"delivered", Always, "", "", plainValue(hold.GetDelivered)},
-	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", inBothLanguages(hold.GetWaits, hold.GetWaitsInChinese)},
+	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", bilingualValue(hold.GetWaits, hold.GetWaitsInChinese)},
 	{"to_do", IfSet, "", "", plainValue(hold.GetToDo)},
 	{"withdrawn", IfSet, "", "", plainValue(hold.GetWithdrawn)},
 	{"allowed_by", IfSet, "", "", plainValue(hold.GetAllowedBy)},
 	{"ended_at", IfSet, "Ended on", "办结时间", timeValue(hold.GetEndedAtMs)},
-	{"longer", IfSet, "", "", plainValue(hold.GetLonger)}, // request for a later end: asked, granted or refused
+	{"longer", IfSet, "", "", plainValue(hold.GetLonger)}, // extension request: asked, granted or refused
 	{"merchant_token", IfSet, "", "", plainValue(merchantToken)},
 	{"group", IfSet, "", "", plainValue(hold.GetGroup)},
 	{"returned_at", IfSet, "Returned after the end, on", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
@@ -57,7 +58,7 @@ var (
 		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "police or a court have ended the hold", "公安机关或法院已解除止付"}}
 )
 
-// AllowedHoldState is the label of a hold that this institution has allowed, and whose money is not held yet.
+// AllowedHoldState is the label for a hold that this institution approved but has not placed yet.
 var AllowedHoldState = explain.Say("Allowed, not held yet", "已批准，尚未止付")
 
 // merchantToken returns the newest token of the merchant in hex, or an empty text if the merchant is not known.
@@ -91,11 +92,12 @@ func holdReason(h hold) Value {
 // IsHeld reports whether money is held.
 func IsHeld(h *apiv1.Hold) bool { return h.State == partner.Held || h.State == partner.PartlyHeld }
 
-// WantsLaterEnd reports whether police or a court want held money for longer, and the holder has not decided.
+// WantsLaterEnd reports whether the police or a court asked to extend a hold, and the request is
+// still undecided.
 func WantsLaterEnd(h *apiv1.Hold) bool { return IsHeld(h) && h.Longer == partner.Asked }
 
-// WaitsForPerson reports whether a person of this institution has to allow or refuse a hold, or a later end of the
-// hold. Police or a court can ask for a later end. AllowedBy is then empty until the later end is allowed.
+// WaitsForPerson reports whether someone at this institution must approve or refuse a hold or its
+// extension. While an extension awaits approval, AllowedBy is empty again.
 func WaitsForPerson(h *apiv1.Hold) bool {
 	return h.Received && h.AllowedBy == "" && (h.State == partner.Asked || WantsLaterEnd(h) && !h.Withdrawn)
 }

@@ -18,18 +18,18 @@ var Warning = Table[warning]{
 	{"partner", Always, "Partner", "合作机构", plainValue(warning.GetPartner)},
 	{"direction", Always, "Direction", "方向", directionValue(warning.GetReceived)},
 	{"state", Always, "State", "状态", warningState},
-	{"orders", Always, "Orders", "订单号", func(w warning) Value { return Value{w.Orders, sameText(strings.Join(w.Orders, "\n"))} }},
+	{"orders", Always, "Orders", "订单号", func(w warning) Value { return Value{w.Orders, untranslated(strings.Join(w.Orders, "\n"))} }},
 	{"code", Always, "Risk type", "风险类型", riskTypeValue(warning.GetCode)},
 	{"words", IfSet, "Words", "补充说明", plainValue(warning.GetWords)},
 	{"sent_at", Always, "Sent at", "发送时间", timeValue(warning.GetSentAtMs)},
 	{"result", IfSet, "What was done", "已采取的措施", handlingResult},
 	{"answer_words", IfSet, "Answer of the partner", "对方的说明", plainValue(warning.GetAnswerWords)},
 	{"delivered", Always, "", "", plainValue(warning.GetDelivered)},
-	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", inBothLanguages(warning.GetWaits, warning.GetWaitsInChinese)},
+	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", bilingualValue(warning.GetWaits, warning.GetWaitsInChinese)},
 	{"ended_at", IfSet, "Ended on", "办结时间", timeValue(warning.GetEndedAtMs)},
 }
 
-// WarningStates are the words for the state of a warning.
+// WarningStates holds the labels for the states of a warning.
 var WarningStates = Words{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "The partner has it", "已送达"}, {partner.Seen, "Somebody examines it", "正在核查"},
 	{partner.Done, "Settled: something was done", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
 
