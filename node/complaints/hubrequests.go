@@ -22,27 +22,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A node passes complaints to the hub, and requests for permission to use a product such as App payment. A
-// request is sealed (encrypted for the hub's staff), so the nodes cannot read it. All nodes of the hub
-// store it until the staff has decrypted it.
+// A node forwards two kinds of request to the hub: complaints, and applications for a product such
+// as App payment. Requests are sealed, that is, encrypted for the hub's staff, so nodes cannot read
+// them. Every hub node stores a request until the staff decrypts it.
+//
+// The About field holds the topic of a request.
 
 const (
-	aboutPermit = "permit" // a request for a product; complaints leave About empty
-	// aboutProbe is an unknown topic. It finds the nodes of the hub, which refuse the topic, before
-	// the request is sent to them. Nodes of the previous release refuse it too, but would store an
-	// empty request with a known topic. Nodes of other institutions answer that they do not belong
-	// to the hub.
-	aboutProbe = "?"
+	topicPermit = "permit" // product application; complaints have no topic
+	// topicProbe is a deliberately invalid topic, used to find hub nodes. A hub node rejects the
+	// topic, while any other node replies that it does not belong to the hub. An empty request with
+	// a valid topic would not work, because nodes of the previous release would store it.
+	topicProbe = "?"
 
 	maxRequests               = 1_000
 	maxTotalBytes             = 64 << 20
 	maxRequestsPerInstitution = 50
-	passTimeout               = 10 * time.Second
-	// requestRetention is how long the hub's nodes remember requests that the hub's staff has decrypted.
+	sendTimeout               = 10 * time.Second
+	// requestRetention is how long hub nodes remember a request after it was decrypted.
 	requestRetention = 180 * 24 * time.Hour
 )
 
-// openHubRequests also imports the requests of older versions, which stored each request in its own file.
+// openHubRequests opens the set of pending requests. It also migrates requests from older versions,
+// which stored one file per request.
 func (s *Service) openHubRequests(records *shared.Store) (err error) {
 	if s.hubRequests, err = records.Open(shared.Kind{Name: "complaints", MaxRecords: maxRequests, MaxBytes: 2 * maxTotalBytes, RemovedRetention: requestRetention}); err != nil {
 		return err
@@ -75,18 +77,19 @@ func (s *Service) PassToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if len(req.Product) > risk.MaxProductIDBytes || len(req.Acquirer) > risk.MaxInstitutionNameBytes || (req.Product == "") != (req.Acquirer == "") {
 		return nil, status.Errorf(codes.InvalidArgument, "product: must come with the acquirer's code; a product has at most %d bytes, and a code at most %d", risk.MaxProductIDBytes, risk.MaxInstitutionNameBytes)
 	}
-	out, err := s.sendToHub(ctx, &apiv1.PassToHubRequest{Sealed: req.Sealed, About: req.About})
+	resp, err := s.sendToHub(ctx, &apiv1.PassToHubRequest{Sealed: req.Sealed, About: req.About})
 	if err == nil && s.Caller(ctx).Institution == s.Institution() { // callers of other institutions have no inbox here
 		err = s.inbox.RecordPassedComplaints(req.Complaints, req.Listings)
-		if err == nil && req.About == aboutPermit && req.Product != "" {
+		if err == nil && req.About == topicPermit && req.Product != "" {
 			err = s.inbox.RecordProductRequest(req.Product, req.Acquirer)
 		}
 	}
-	return out, err
+	return resp, err
 }
 
-// sendToHub first asks all nodes at the same time whether they belong to the hub. It sends the request only
-// to a node of the hub. So no other institution gets the request, and a node that hangs delays nothing.
+// sendToHub probes the nodes of all other institutions concurrently, and sends the request to a hub
+// node that replies. This way only the hub receives the request, and an unresponsive node does not
+// hold up the search.
 func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
 	if s.isHubNode() {
 		return s.storeRequest(req, s.Institution())
@@ -95,11 +98,11 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	type answer struct {
+	type probeResult struct {
 		node *risk.PutNode
 		err  error
 	}
-	answers, probeCount, unreachable := make(chan answer, len(nodes)), 0, []string{}
+	probeResults, probeCount, unreachable := make(chan probeResult, len(nodes)), 0, []string{}
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	probeCtx, cancel := context.WithCancel(ctx)
@@ -108,39 +111,39 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 		if record.Institution != s.Institution() {
 			probeCount++
 			probes.Go(func() {
-				_, err := s.storeAt(probeCtx, record, &apiv1.PassToHubRequest{About: aboutProbe})
-				answers <- answer{record, err}
+				_, err := s.sendToNode(probeCtx, record, &apiv1.PassToHubRequest{About: topicProbe})
+				probeResults <- probeResult{record, err}
 			})
 		}
 	}
 	for range probeCount {
-		a := <-answers
-		code := status.Code(a.err)
-		if code == codes.InvalidArgument { // only nodes of the hub refuse the topic
-			var out *apiv1.PassToHubResponse
-			if out, err = s.storeAt(ctx, a.node, req); err == nil || status.Code(err) == codes.ResourceExhausted {
-				return out, err
+		probe := <-probeResults
+		code := status.Code(probe.err)
+		if code == codes.InvalidArgument { // only hub nodes reject the topic
+			var resp *apiv1.PassToHubResponse
+			if resp, err = s.sendToNode(ctx, probe.node, req); err == nil || status.Code(err) == codes.ResourceExhausted {
+				return resp, err
 			}
 			code = status.Code(err)
 		}
 		switch code {
 		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied:
-			// The node is not of the hub, its program is too old, or it has no record of this node.
+			// The node is not a hub node, runs an older version, or does not know the sender.
 		default:
-			unreachable = append(unreachable, a.node.Name)
+			unreachable = append(unreachable, probe.node.Name)
 		}
 	}
 	if len(unreachable) > 0 {
 		slices.Sort(unreachable)
-		// The code tells the caller not to try another node, because no other node can help.
+		// FailedPrecondition stops the client from retrying at another node, which would not help.
 		return nil, status.Errorf(codes.FailedPrecondition, "no node of the hub could be reached (%q did not answer); try again later%s", unreachable, fileHint(req))
 	}
 	return nil, status.Error(codes.FailedPrecondition, "no node says that it belongs to the hub, because its node.yaml lacks reporter; ask the hub to add it"+fileHint(req))
 }
 
-// storeAt sends a request to another node, which stores the request only if that node belongs to the hub.
-func (s *Service) storeAt(ctx context.Context, node *risk.PutNode, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, passTimeout)
+// sendToNode sends a request to another node. Only hub nodes accept it.
+func (s *Service) sendToNode(ctx context.Context, node *risk.PutNode, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	conn, err := s.Dial(node)
 	if err != nil {
@@ -149,17 +152,18 @@ func (s *Service) storeAt(ctx context.Context, node *risk.PutNode, req *apiv1.Pa
 	return apiv1.NewComplaintsClient(conn).KeepForHub(ctx, req)
 }
 
-// fileHint returns the end of an error text: complaints can also be handed over as a file.
+// fileHint returns a suffix for error messages. It suggests handing over a file, which is possible
+// only for complaints.
 func fileHint(req *apiv1.PassToHubRequest) string {
-	if req.About == aboutPermit {
+	if req.About == topicPermit {
 		return ""
 	}
 	return ", or hand over a file with --request"
 }
 
 func (s *Service) isHubNode() bool {
-	net, err := s.state.Network()
-	return err == nil && net != nil && s.Config.Reporter == net.Hub.String()
+	network, err := s.state.Network()
+	return err == nil && network != nil && s.Config.Reporter == network.Hub.String()
 }
 
 func (s *Service) KeepForHub(ctx context.Context, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
@@ -170,7 +174,7 @@ func (s *Service) KeepForHub(ctx context.Context, req *apiv1.PassToHubRequest) (
 }
 
 func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) (*apiv1.PassToHubResponse, error) {
-	if req.About != "" && req.About != aboutPermit { // no caller would ever fetch it
+	if req.About != "" && req.About != topicPermit { // no caller would ever fetch it
 		return nil, status.Errorf(codes.InvalidArgument, "about: %q is not known; leave it out, or use permit", req.About)
 	}
 	if len(req.Sealed) == 0 {
@@ -183,15 +187,15 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 		return nil, env.InternalError(fmt.Errorf("complaints: %w", err))
 	}
 	if err := s.hubRequests.Change(func() ([]shared.Record, error) {
-		if _, isKnown := s.hubRequests.Get(request.Id); isKnown {
-			return nil, nil // it was passed before
+		if _, exists := s.hubRequests.Get(request.Id); exists {
+			return nil, nil // duplicate request
 		}
-		return []shared.Record{{ID: request.Id, Value: string(data)}}, s.validateLimits(request)
+		return []shared.Record{{ID: request.Id, Value: string(data)}}, s.enforceLimits(request)
 	}); err != nil {
 		return nil, err
 	}
 	entryID := "complaints_passed"
-	if req.About == aboutPermit {
+	if req.About == topicPermit {
 		entryID = "products_asked"
 	}
 	if err := s.inbox.Put(entryID, func(e *apiv1.InboxEntry) bool { e.What = entryID; return true }); err != nil {
@@ -200,8 +204,8 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 	return &apiv1.PassToHubResponse{Node: s.Config.Name}, nil
 }
 
-// PassedToHub removes the requests that the caller has decrypted from all nodes of the hub, and returns the
-// oldest requests that still wait.
+// PassedToHub deletes the requests in req.Drop, which the caller has decrypted, from all hub nodes.
+// It returns the oldest pending requests.
 func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest) (*apiv1.PassedToHubResponse, error) {
 	s.hubRequests.Refresh(ctx)
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })
@@ -212,38 +216,38 @@ func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest
 	if err != nil {
 		return nil, err
 	}
-	out, size := &apiv1.PassedToHubResponse{}, 0
-	for _, request := range waiting { // the caller gets the remaining requests after it has removed these
+	resp, size := &apiv1.PassedToHubResponse{}, 0
+	for _, request := range waiting { // requests over the size limit are left for the next call
 		if request.About != req.About {
 			continue
 		}
-		if size += len(request.Sealed); size > 8<<20 && len(out.Passed) > 0 {
+		if size += len(request.Sealed); size > 8<<20 && len(resp.Passed) > 0 {
 			break
 		}
-		out.Passed = append(out.Passed, request)
+		resp.Passed = append(resp.Passed, request)
 	}
-	return out, nil
+	return resp, nil
 }
 
-// validateLimits refuses a request if too many requests already wait for the hub.
-func (s *Service) validateLimits(request *apiv1.PassedComplaints) error {
+// enforceLimits returns an error if too many requests are already pending.
+func (s *Service) enforceLimits(request *apiv1.PassedComplaints) error {
 	waiting, err := s.waitingRequests()
 	if err != nil {
 		return err
 	}
-	size, fromInstitution := len(request.Sealed), 0
+	size, institutionCount := len(request.Sealed), 0
 	for _, other := range waiting {
 		if size += len(other.Sealed); other.Institution == request.Institution && other.About == request.About {
-			fromInstitution++
+			institutionCount++
 		}
 	}
-	if len(waiting) >= maxRequests || size > maxTotalBytes || fromInstitution >= maxRequestsPerInstitution {
-		return status.Errorf(codes.ResourceExhausted, "sealed: the hub has not opened %d of your requests yet, and %d in all; wait until it has opened some, or hand over a file with --request", fromInstitution, len(waiting))
+	if len(waiting) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
+		return status.Errorf(codes.ResourceExhausted, "sealed: the hub has not opened %d of your requests yet, and %d in all; wait until it has opened some, or hand over a file with --request", institutionCount, len(waiting))
 	}
 	return nil
 }
 
-// waitingRequests returns the requests that wait for the hub, the oldest first.
+// waitingRequests returns the pending requests, oldest first.
 func (s *Service) waitingRequests() (waiting []*apiv1.PassedComplaints, err error) {
 	for r := range s.hubRequests.All() {
 		request := &apiv1.PassedComplaints{}
@@ -252,8 +256,8 @@ func (s *Service) waitingRequests() (waiting []*apiv1.PassedComplaints, err erro
 		}
 		waiting = append(waiting, request)
 	}
-	slices.SortFunc(waiting, func(a, b *apiv1.PassedComplaints) int {
-		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Id, b.Id))
+	slices.SortFunc(waiting, func(probe, b *apiv1.PassedComplaints) int {
+		return cmp.Or(cmp.Compare(probe.AtMs, b.AtMs), cmp.Compare(probe.Id, b.Id))
 	})
 	return waiting, nil
 }

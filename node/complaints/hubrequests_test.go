@@ -32,7 +32,7 @@ type fakeState struct{ State }
 
 func (fakeState) Network() (*risk.Network, error) { return &risk.Network{Hub: hubID}, nil }
 
-// fakeInbox is an inbox that only stores entries, by their ids.
+// fakeInbox stores entries by id.
 type fakeInbox map[string]*apiv1.InboxEntry
 
 func (i fakeInbox) Put(id string, change func(*apiv1.InboxEntry) bool) error {
@@ -51,7 +51,7 @@ type testNetwork struct {
 	hangingNode string
 
 	mu        sync.Mutex
-	receivers []string // which institution got a sealed request
+	receivers []string // institutions that received a sealed request
 }
 
 func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {
@@ -65,7 +65,7 @@ func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {
 		if record.Institution == "hub" {
 			cfg.Reporter = hubID.String()
 		}
-		network.open(&env.Env{Config: cfg, ID: record.Node, Identity: identity.Identity{Institution: record.Institution}, Log: slog.New(slog.DiscardHandler), Now: time.Now,
+		network.startNode(&env.Env{Config: cfg, ID: record.Node, Identity: identity.Identity{Institution: record.Institution}, Log: slog.New(slog.DiscardHandler), Now: time.Now,
 			Nodes: func() ([]*risk.PutNode, error) { return records, nil },
 			Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) {
 				return testConn{network, to.Institution}, nil
@@ -75,7 +75,7 @@ func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {
 	return network
 }
 
-func (network *testNetwork) open(e *env.Env) {
+func (network *testNetwork) startNode(e *env.Env) {
 	network.Helper()
 	records := shared.New(e)
 	s, err := New(e, records, fakeState{}, nil, fakeInbox{})
@@ -92,7 +92,7 @@ type testConn struct {
 	institution string
 }
 
-func (c testConn) Invoke(ctx context.Context, _ string, in, out any, _ ...grpc.CallOption) error {
+func (c testConn) Invoke(ctx context.Context, _ string, in, resp any, _ ...grpc.CallOption) error {
 	if c.institution == c.hangingNode {
 		<-ctx.Done()
 		return status.FromContextError(ctx.Err()).Err()
@@ -105,7 +105,7 @@ func (c testConn) Invoke(ctx context.Context, _ string, in, out any, _ ...grpc.C
 	}
 	answer, err := c.nodes[c.institution].KeepForHub(ctx, req)
 	if err == nil {
-		out.(*apiv1.PassToHubResponse).Node = answer.Node
+		resp.(*apiv1.PassToHubResponse).Node = answer.Node
 	}
 	return err
 }
@@ -114,27 +114,26 @@ func (testConn) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Cal
 	return nil, status.Error(codes.Unimplemented, "this node does not stream")
 }
 
-// Only a node of the hub gets the sealed request (encrypted for the hub's staff), and a node that hangs
-// delays nothing.
+// Only a hub node may receive the encrypted request, and an unresponsive node must not delay it.
 func TestOnlyHubGetsRequest(t *testing.T) {
 	network := newTestNetwork(t, "member-1", "member-2", "member-3", "hub")
 	network.hangingNode = "member-2"
 	start := time.Now()
-	for _, about := range []string{"", aboutPermit} {
-		out, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed" + about), About: about})
-		if err != nil || out.Node != "n4" {
-			t.Fatalf("passed to %v, %v", out, err)
+	for _, about := range []string{"", topicPermit} {
+		resp, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed" + about), About: about})
+		if err != nil || resp.Node != "n4" {
+			t.Fatalf("got %v, %v; want node n4", resp, err)
 		}
 	}
-	if elapsed := time.Since(start); elapsed >= passTimeout {
+	if elapsed := time.Since(start); elapsed >= sendTimeout {
 		t.Errorf("a node that hangs delayed the requests by %s", elapsed)
 	}
 	if !slices.Equal(network.receivers, []string{"hub", "hub"}) {
-		t.Errorf("%q got the requests", network.receivers)
+		t.Errorf("got receivers %q, want only the hub", network.receivers)
 	}
-	out, err := network.nodes["hub"].PassedToHub(t.Context(), &apiv1.PassedToHubRequest{})
-	if err != nil || len(out.Passed) != 1 || string(out.Passed[0].Sealed) != "sealed" || out.Passed[0].Institution != "member-1" {
-		t.Errorf("the hub finds %v, %v", out, err)
+	resp, err := network.nodes["hub"].PassedToHub(t.Context(), &apiv1.PassedToHubRequest{})
+	if err != nil || len(resp.Passed) != 1 || string(resp.Passed[0].Sealed) != "sealed" || resp.Passed[0].Institution != "member-1" {
+		t.Errorf("got %v, %v; want the complaint from member-1", resp, err)
 	}
 	if got := slices.Sorted(maps.Keys(network.nodes["hub"].inbox.(fakeInbox))); !slices.Equal(got, []string{"complaints_passed", "products_asked"}) {
 		t.Errorf("the hub's inbox has %q", got)
@@ -149,8 +148,8 @@ func TestErrorNamesMissingHubNode(t *testing.T) {
 	}
 }
 
-// An earlier release stored each request in a file of its own. These requests are found, and their
-// files are deleted after the hub has fetched them.
+// An earlier release stored one file per request. Such requests must be returned until the hub
+// drops them.
 func TestRequestsOfOlderReleaseAreFound(t *testing.T) {
 	network := newTestNetwork(t, "hub")
 	hub := network.nodes["hub"]
@@ -159,12 +158,12 @@ func TestRequestsOfOlderReleaseAreFound(t *testing.T) {
 	if err = errors.Join(err, os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, id), data, 0o600), os.WriteFile(filepath.Join(dir, id+".new"), data[:9], 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	network.open(hub.Env)
+	network.startNode(hub.Env)
 	hub = network.nodes["hub"]
-	if out, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{}); err != nil || len(out.Passed) != 1 || out.Passed[0].Id != id {
-		t.Fatalf("found %v, %v", out, err)
+	if resp, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{}); err != nil || len(resp.Passed) != 1 || resp.Passed[0].Id != id {
+		t.Fatalf("got %v, %v; want the migrated request", resp, err)
 	}
-	if out, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{Drop: []string{id, "../../anchor"}}); err != nil || len(out.Passed) != 0 {
-		t.Errorf("left are %v, %v", out, err)
+	if resp, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{Drop: []string{id, "../../anchor"}}); err != nil || len(resp.Passed) != 0 {
+		t.Errorf("got %v, %v; want no requests", resp, err)
 	}
 }

@@ -37,7 +37,7 @@ type State interface {
 	MayComplain(reporter risk.ID, listing risk.ListingID, now int64) error
 }
 
-// Inbox has the entries that people of the institution read and close.
+// Inbox is the institution's list of open tasks.
 type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 	RecordPassedComplaints(complaints, listings []string) error
@@ -55,16 +55,16 @@ type Service struct {
 	hubRequests *shared.Set // sealed requests that wait for the hub
 }
 
-// New makes the service of a node. The node's state must be open already.
+// New returns the complaints service of a node. The state must already be open.
 func New(e *env.Env, records *shared.Store, state State, checker *check.Checker, inbox Inbox) (*Service, error) {
 	s := &Service{Env: e, state: state, checker: checker, inbox: inbox}
 	return s, s.openHubRequests(records)
 }
 
-// maxPageSize is how many complaints a page has at most.
 const maxPageSize = 1_000
 
-// currentTime returns the time in Unix milliseconds. It is never before the last command of the ledger.
+// currentTime returns the time in Unix milliseconds. It is never earlier than the last command in
+// the ledger.
 func (s *Service) currentTime() int64 { return max(s.Now().UnixMilli(), s.checker.Load().Time) }
 
 func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintRequest) (*apiv1.Complaint, error) {
@@ -95,31 +95,31 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	out := s.complaintMessage(ctx, c, live)
-	if req.Receipt == "" { // a receipt shows only the state and the deadlines
-		for i := range out.Steps {
-			out.Steps[i].Words = sealedTexts[i]
+	resp := s.complaintMessage(ctx, c, live)
+	if req.Receipt == "" { // lookups by receipt return only state and deadlines
+		for i := range resp.Steps {
+			resp.Steps[i].Words = sealedTexts[i]
 		}
 	}
-	return out, nil
+	return resp, nil
 }
 
-// liveReporters has true for the reporting id of each live institution: an institution whose admission is
-// complete. Only live institutions are allowed to answer complaints.
+// liveReporters is the set of institutions whose admission is complete, keyed by reporting id. Only
+// these institutions may answer complaints.
 type liveReporters map[risk.ID]bool
 
 func (s *Service) findLiveReporters() (liveReporters, error) {
-	all, err := s.state.Institutions()
+	institutions, err := s.state.Institutions()
 	live := liveReporters{}
-	for _, institution := range all {
+	for _, institution := range institutions {
 		live[institution.Reporter] = institution.Stage == risk.StageLive
 	}
 	return live, err
 }
 
-// stateOf returns the state of a complaint. If it waits for the answer of a reporter that is not live any
-// more, the hub must decide, so the state is Referred.
-func (l liveReporters) stateOf(c *risk.Complaint, now int64) risk.ComplaintState {
+// effectiveState returns the state of a complaint. If the reporter should answer but is no longer
+// live, the state is Referred, so that the hub decides.
+func (l liveReporters) effectiveState(c *risk.Complaint, now int64) risk.ComplaintState {
 	state := c.StateAt(now)
 	if (state == risk.Open || state == risk.MorePapers) && !l[c.Reporter] {
 		return risk.Referred
@@ -130,7 +130,7 @@ func (l liveReporters) stateOf(c *risk.Complaint, now int64) risk.ComplaintState
 // complaintMessage returns a complaint with the fields that the caller is allowed to see.
 func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complaint, live liveReporters) *apiv1.Complaint {
 	now := s.currentTime()
-	state := live.stateOf(complaint, now)
+	state := live.effectiveState(complaint, now)
 	result := &apiv1.Complaint{Id: complaint.ID.String(), Listing: complaint.Listing.String(), Reporter: complaint.Reporter.String(), Ground: complaint.Ground.String(),
 		State: state.String(), WaitsFor: state.WaitsFor()}
 	if complaint.Basis != 0 {
@@ -148,39 +148,39 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 		}
 		result.Steps = append(result.Steps, message)
 	}
-	// If an institution filed the complaint itself, the ledger names it anyway. The reporter needs the
-	// name, because the reporter also encrypts its answer for this institution.
-	net, err := s.state.Network()
+	// If an institution filed the complaint directly, the ledger already reveals it as the filer.
+	// The reporter needs to know the filer in order to encrypt the answer for it.
+	network, err := s.state.Network()
 	caller := s.Caller(ctx)
-	if caller.Role == identity.RoleHub || err == nil && net != nil && complaint.Filer != net.Hub {
+	if caller.Role == identity.RoleHub || err == nil && network != nil && complaint.Filer != network.Hub {
 		result.Filer = complaint.Filer.String()
 	}
 	return result
 }
 
-// listPosition is the position of a complaint in a list. Open complaints come first, in the order
-// of their deadlines. Then come closed complaints, the last closed first.
+// listPosition is the sort key of a complaint. Open complaints come first, ordered by deadline.
+// Closed complaints follow, most recent first.
 type listPosition struct {
 	isClosed bool
 	sortTime int64
 	id       risk.ID
 }
 
-func positionOf(c *risk.Complaint, now int64) listPosition {
+func complaintPosition(c *risk.Complaint, now int64) listPosition {
 	if c.StateAt(now).Closed() {
 		return listPosition{true, -c.Since(), c.ID}
 	}
 	return listPosition{false, c.By, c.ID}
 }
 
-func (p listPosition) compare(o listPosition) int {
-	if p.isClosed != o.isClosed {
-		if o.isClosed {
+func (p listPosition) compare(other listPosition) int {
+	if p.isClosed != other.isClosed {
+		if other.isClosed {
 			return -1
 		}
 		return 1
 	}
-	return cmp.Or(cmp.Compare(p.sortTime, o.sortTime), slices.Compare(p.id[:], o.id[:]))
+	return cmp.Or(cmp.Compare(p.sortTime, other.sortTime), slices.Compare(p.id[:], other.id[:]))
 }
 
 func (p listPosition) String() string { return fmt.Sprintf("%t.%d.%s", p.isClosed, p.sortTime, p.id) }
@@ -217,42 +217,42 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 	if limit == 0 {
 		limit = maxPageSize
 	}
-	now, out := s.currentTime(), &apiv1.ListComplaintsResponse{}
+	now, resp := s.currentTime(), &apiv1.ListComplaintsResponse{}
 	holidays, err := s.state.Holidays()
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	for _, p := range holidays.Periods {
-		out.Closed = append(out.Closed, &apiv1.ClosedPeriod{FromMs: p.From, ToMs: p.To})
+		resp.Closed = append(resp.Closed, &apiv1.ClosedPeriod{FromMs: p.From, ToMs: p.To})
 	}
-	var found []*risk.Complaint
-	compare := func(a, b *risk.Complaint) int { return positionOf(a, now).compare(positionOf(b, now)) }
+	var page []*risk.Complaint
+	compare := func(a, b *risk.Complaint) int { return complaintPosition(a, now).compare(complaintPosition(b, now)) }
 	err = s.state.Complaints(ctx, func(c *risk.Complaint) {
 		if !matches(c, now) {
 			return
 		}
-		out.Total++
-		if req.After != "" && positionOf(c, now).compare(after) <= 0 {
+		resp.Total++
+		if req.After != "" && complaintPosition(c, now).compare(after) <= 0 {
 			return
 		}
-		if found = append(found, c); len(found) > 2*limit { // keep few complaints in memory
-			slices.SortFunc(found, compare)
-			clear(found[limit+1:])
-			found = found[:limit+1]
+		if page = append(page, c); len(page) > 2*limit { // trim early to bound memory use
+			slices.SortFunc(page, compare)
+			clear(page[limit+1:])
+			page = page[:limit+1]
 		}
 	})
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	slices.SortFunc(found, compare)
-	if len(found) > limit {
-		found = found[:limit]
-		out.Next = positionOf(found[limit-1], now).String()
+	slices.SortFunc(page, compare)
+	if len(page) > limit {
+		page = page[:limit]
+		resp.Next = complaintPosition(page[limit-1], now).String()
 	}
-	for _, c := range found {
-		out.Complaints = append(out.Complaints, s.complaintMessage(ctx, c, live))
+	for _, c := range page {
+		resp.Complaints = append(resp.Complaints, s.complaintMessage(ctx, c, live))
 	}
-	return out, nil
+	return resp, nil
 }
 
 // newFilter returns a function that reports whether a complaint matches the request.
@@ -274,7 +274,7 @@ func (s *Service) newFilter(req *apiv1.ListComplaintsRequest, live liveReporters
 		states = append(states, state)
 	}
 	return func(c *risk.Complaint, now int64) bool {
-		state := live.stateOf(c, now)
+		state := live.effectiveState(c, now)
 		return (len(states) > 0 && slices.Contains(states, state) || len(states) == 0 && !state.Closed()) &&
 			(req.Reporter == "" || c.Reporter == reporter || passed[c.ID]) && (req.Listing == "" || c.Listing == listing) &&
 			(req.DueBeforeMs == 0 || !state.Closed() && c.By < req.DueBeforeMs)
@@ -286,17 +286,17 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	out := &apiv1.SealingKeysResponse{}
+	resp := &apiv1.SealingKeysResponse{}
 	if len(req.Listings) > risk.MaxItems {
 		return nil, status.Errorf(codes.InvalidArgument, "listings: %d are given; at most %d are allowed", len(req.Listings), risk.MaxItems)
 	}
-	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // the configuration was checked
+	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // already validated with the configuration
 	waiting := map[string]bool{}
 	if len(req.Listings) > 0 && s.Caller(ctx).Institution == s.Institution() {
 		_, waiting = s.inbox.PassedComplaints()
 	}
-	for _, name := range req.Listings {
-		id, err := risk.ParseItemID(name)
+	for _, listingID := range req.Listings {
+		id, err := risk.ParseItemID(listingID)
 		if err != nil {
 			return nil, status.Errorf(codes.InvalidArgument, "listings: %v", err)
 		}
@@ -306,19 +306,19 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 		}
 		refusal := ""
 		if err := s.state.MayComplain(ownReporter, id, s.currentTime()); err != nil {
-			refused, ok := errors.AsType[*risk.Error](err)
+			riskErr, ok := errors.AsType[*risk.Error](err)
 			if !ok {
 				return nil, env.InternalError(err)
 			}
-			refusal = refused.Kind.String()
-		} else if waiting[name] {
+			refusal = riskErr.Kind.String()
+		} else if waiting[listingID] {
 			refusal = risk.AlreadyExists.String()
 		}
-		out.Reporters, out.Refusals = append(out.Reporters, reporter), append(out.Refusals, refusal)
+		resp.Reporters, resp.Refusals = append(resp.Reporters, reporter), append(resp.Refusals, refusal)
 	}
 	for _, k := range keys {
-		out.Keys = append(out.Keys, &apiv1.SealingKey{Reporter: k.Reporter.String(), Algorithm: uint32(k.Algorithm), Public: k.Public, SinceMs: k.Since})
+		resp.Keys = append(resp.Keys, &apiv1.SealingKey{Reporter: k.Reporter.String(), Algorithm: uint32(k.Algorithm), Public: k.Public, SinceMs: k.Since})
 	}
-	slices.SortFunc(out.Keys, func(a, b *apiv1.SealingKey) int { return strings.Compare(a.Reporter, b.Reporter) })
-	return out, nil
+	slices.SortFunc(resp.Keys, func(a, b *apiv1.SealingKey) int { return strings.Compare(a.Reporter, b.Reporter) })
+	return resp, nil
 }
