@@ -18,7 +18,7 @@ func (k *Keeper) purposesEvents(change *risk.SetPurposes, sizes ledgerSizes) []e
 	}
 	return []event{sizes.newEvent("purposes", func(e *apiv1.InboxEntry) bool {
 		ended := purposeNames(change.From &^ change.To)
-		if e.State != Done { // nobody has handled the earlier change yet
+		if e.State != Done { // the previous change is still unhandled
 			ended = append(ended, e.EndedPurposes...)
 		}
 		e.What, e.Purposes = "purposes_changed", purposeNames(change.To)
@@ -34,13 +34,15 @@ func purposeNames(purposes risk.Purpose) []string {
 	return strings.Split(purposes.String(), "+")
 }
 
-// maxKeyAge is the maximum age of an auditor's key that gets an entry. It must not be longer than KeepDone. Otherwise
-// a closed entry would be deleted and then made again.
+// maxKeyAge is the age at which an auditor's key no longer produces an inbox entry. It must not
+// exceed KeepDone, or a closed entry would be deleted and then recreated.
 const maxKeyAge = 30 * 24 * time.Hour
 
-// auditorKeyEvents returns an event for each live auditor with a new sealing key. The institution's programs encrypt
-// complaints and closed days for this key. The hub can admit auditors and add signing keys for them, so the institution
-// should ask the auditor whether the key is really its own.
+// auditorKeyEvents returns an event for each active auditor with a new encryption key. The
+// institution encrypts complaints and daily payment totals for that key.
+//
+// The hub could forge such a key, because it admits auditors and can add signing keys for them. The
+// entry therefore asks the institution to confirm the key with the auditor.
 func (k *Keeper) auditorKeyEvents(view *check.View) (events []event, err error) {
 	keys, err := k.state.SealingKeys()
 	if err != nil {

@@ -20,7 +20,7 @@ func TestEntryNamesAllEndedPurposesUntilItIsDone(t *testing.T) {
 			t.Errorf("got %v, want %s", e, want)
 		}
 	}
-	change(0, risk.AllPurposes, risk.PurposeAML, "[] []") // of another institution
+	change(0, risk.AllPurposes, risk.PurposeAML, "[] []") // another institution
 	change(1, risk.AllPurposes, risk.PurposeAML|risk.PurposeScreening, "[transaction_screening aml] [onboarding investigation]")
 	change(1, risk.PurposeAML|risk.PurposeScreening, risk.PurposeScreening|risk.PurposeOnboarding, "[onboarding transaction_screening] [aml investigation]")
 	_, err := inbox.Handle("purposes", Done, "Li", "")
@@ -39,7 +39,7 @@ func TestEachNewKeyOfAnAuditorIsAnnouncedOnce(t *testing.T) {
 	}
 	inbox.Apply(inbox.Members[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: make([]byte, 32)}, nil, nil)
 	if countNew() != 0 {
-		t.Error("the key of a member has an entry")
+		t.Error("got an entry for a member's key, want none")
 	}
 	for key := range byte(2) {
 		inbox.At = inbox.At.Add(time.Minute)

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakePartners answers requests for the status of the nodes of two partners, and counts the requests.
+// fakePartners simulates the nodes of two partners and counts status requests.
 type fakePartners struct {
 	inbox    *testInbox
 	search   departureSearch
@@ -24,66 +24,67 @@ func newFakePartners(t *testing.T) *fakePartners {
 	return p
 }
 
-func (p *fakePartners) ask(_ context.Context, nodes []*risk.PutNode) (answers []*apiv1.NodeStatusResponse) {
+func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.PutNode) (answers []*apiv1.NodeStatusResponse) {
 	for _, node := range nodes {
 		answers, p.requests = append(answers, p.statuses[node.Institution]), p.requests+1
 	}
 	return answers
 }
 
-// catchUp makes an institution's node answer with the whole ledger.
+// catchUp makes an institution's node report an up-to-date ledger and the given departure.
 func (p *fakePartners) catchUp(institution, departure string) {
 	p.statuses[institution] = &apiv1.NodeStatusResponse{Size: p.inbox.Store.Head().Size, Departure: departure}
 }
 
-func (p *fakePartners) moveWallet(to risk.Stage) {
+func (p *fakePartners) setWalletStage(to risk.Stage) {
 	p.inbox.Apply(p.inbox.Hub, &risk.Advance{Reporter: p.inbox.Members[0].ID, To: to}, nil, nil)
 }
 
-// want continues the search, and verifies the wallet's entry and the number of requests.
-func (p *fakePartners) want(entry string, requests int) {
+// wantEntry continues the search, then verifies the wallet's inbox entry and the number of
+// requests.
+func (p *fakePartners) wantEntry(entry string, requests int) {
 	t := p.inbox.t
 	t.Helper()
 	p.requests = 0
-	requireNoError(t, p.inbox.findDepartures(t.Context(), &p.search, p.ask))
+	requireNoError(t, p.inbox.findDepartures(t.Context(), &p.search, p.fetchStatuses))
 	if got := p.inbox.entryState(PartnerEntryID("wallet")); got != entry || p.requests != requests || p.inbox.Get(PartnerEntryID("bank")) != nil {
-		t.Errorf("%q after %d requests, and %v about the bank; want %q after %d", got, p.requests, p.inbox.Get(PartnerEntryID("bank")), entry, requests)
+		t.Errorf("got %q after %d requests, and bank entry %v; want %q after %d", got, p.requests, p.inbox.Get(PartnerEntryID("bank")), entry, requests)
 	}
 }
 
-func TestSuspendedPartnerIsNamedOnceItsNodeKnows(t *testing.T) {
+func TestSuspendedPartnerIsIdentifiedAfterItsNodeCatchesUp(t *testing.T) {
 	partners := newFakePartners(t)
-	partners.want("", 0)
+	partners.wantEntry("", 0)
 	partners.catchUp("wallet", "")
-	partners.moveWallet(risk.StageSuspended)
-	partners.want("", 2) // the wallet's node is behind, and the bank's is down
+	partners.setWalletStage(risk.StageSuspended)
+	partners.wantEntry("", 2) // the wallet's node is behind, and the bank's is down
 	partners.catchUp("wallet", "suspended")
-	partners.want("partner_suspended new", 2)
+	partners.wantEntry("partner_suspended new", 2)
 	partners.catchUp("bank", "")
-	partners.want("partner_suspended new", 1)
-	partners.want("partner_suspended new", 0)
+	partners.wantEntry("partner_suspended new", 1)
+	partners.wantEntry("partner_suspended new", 0)
 
 	_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Done, "Li", "")
 	requireNoError(t, err)
 	partners.search = departureSearch{} // the node restarts
-	partners.want("partner_suspended done", 2)
-	partners.moveWallet(risk.StageExited)
+	partners.wantEntry("partner_suspended done", 2)
+	partners.setWalletStage(risk.StageExited)
 	partners.catchUp("wallet", "exited")
-	partners.want("partner_exited new", 2)
+	partners.wantEntry("partner_exited new", 2)
 }
 
 func TestUndoneSuspensionClosesAnUntouchedEntry(t *testing.T) {
 	for state, want := range map[string]string{New: "partner_resumed done", Taken: "partner_resumed new"} {
 		partners := newFakePartners(t)
-		partners.moveWallet(risk.StageSuspended)
+		partners.setWalletStage(risk.StageSuspended)
 		partners.catchUp("wallet", "suspended")
-		partners.want("partner_suspended new", 2)
+		partners.wantEntry("partner_suspended new", 2)
 		if state == Taken {
 			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), Taken, "Li", "")
 			requireNoError(t, err)
 		}
-		partners.moveWallet(risk.StageLive)
-		partners.want(want, 0)
+		partners.setWalletStage(risk.StageLive)
+		partners.wantEntry(want, 0)
 		if departure := DepartureOf(partners.inbox.Get(PartnerEntryID("wallet"))); departure != "" {
 			t.Errorf("the wallet is still %s", departure)
 		}

@@ -9,24 +9,24 @@ import (
 // maxImportLeaves is the maximum number of leaves in Keeper.imports. A leaf is one command in the ledger.
 const maxImportLeaves = 100_000
 
-// knownImport is an import that the keeper has found in the ledger: commands that follow each other
-// closely, with which one institution makes or revises listings.
+// knownImport is an import found in the ledger. An import is a burst of commands with which one
+// institution creates or revises listings.
 type knownImport struct {
 	importrun.Run
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
-	// endedFrom is a leaf of the import. The listings that this leaf and all later leaves of the import
-	// have made or revised are not in force. This was true during the call of fill with the number
-	// endedInFill. A later call must look again, because the hub can resume suspended listings.
+	// endedFrom caches the progress of hasImportEnded: from this leaf on, none of the import's
+	// listings is in force. The value is valid only while endedInFill equals Keeper.fillCount,
+	// because the hub can resume suspended listings at any time.
 	endedFrom   uint64
 	endedInFill int
-	// subjects are the subjects that the institution watches and that only this import has listed.
-	// Nil means that they were not counted yet.
+	// subjects holds the institution's customers that are listed by this import alone. It is nil
+	// until they are counted.
 	subjects map[store.Key]bool
 }
 
-// readReports returns the changes that a command has made to listings, or nil if this node does not
-// have the command's leaf.
+// readReports returns the listing changes made by the command at index. It returns nil if this node
+// lacks that leaf.
 func (k *Keeper) readReports(index uint64) (*importrun.Reports, error) {
 	leaf, command, err := importrun.Read(k.state, index)
 	if err != nil || leaf == nil {
@@ -35,11 +35,11 @@ func (k *Keeper) readReports(index uint64) (*importrun.Reports, error) {
 	return importrun.ReportsOf(index, leaf, command), nil
 }
 
-// findImport returns the import to which a leaf belongs. A leaf without new listings, or a leaf that
-// this node does not have, counts as a separate import.
+// findImport returns the import that contains the leaf at index. A leaf that is missing or reports
+// no listings counts as a separate import.
 func (k *Keeper) findImport(index uint64) (*knownImport, error) {
-	if imported := k.imports[index]; imported != nil {
-		return imported, k.extendImport(imported)
+	if imp := k.imports[index]; imp != nil {
+		return imp, k.extendImport(imp)
 	}
 	reports, err := k.readReports(index)
 	if err != nil {
@@ -49,71 +49,71 @@ func (k *Keeper) findImport(index uint64) (*knownImport, error) {
 		k.imports[index] = &knownImport{Run: importrun.Run{From: index, To: index + 1}, isComplete: true}
 		return k.imports[index], nil
 	}
-	imported := &knownImport{Run: importrun.NewRun(index, reports)}
+	imp := &knownImport{Run: importrun.NewRun(index, reports)}
 	for earlier := index; earlier > 0; {
 		earlier--
 		earlierReports, err := k.readReports(earlier)
 		if err != nil {
 			return nil, err
 		}
-		if earlierReports == nil || imported.At-earlierReports.At > importrun.MaxPause {
+		if earlierReports == nil || imp.At-earlierReports.At > importrun.MaxPause {
 			break
 		}
-		if earlierReports.Author != imported.Reporter || len(earlierReports.ReportedListings) == 0 {
+		if earlierReports.Author != imp.Reporter || len(earlierReports.ReportedListings) == 0 {
 			continue
 		}
-		if known := k.imports[earlier]; known != nil {
-			if err := k.extendImport(known); err != nil || k.imports[index] == known {
-				return known, err
+		if earlierImport := k.imports[earlier]; earlierImport != nil {
+			if err := k.extendImport(earlierImport); err != nil || k.imports[index] == earlierImport {
+				return earlierImport, err
 			}
 			break
 		}
-		imported.Run = importrun.NewRun(earlier, earlierReports)
+		imp.Run = importrun.NewRun(earlier, earlierReports)
 	}
-	imported.nextLeaf = imported.To
-	k.imports[imported.From] = imported
-	return imported, k.extendImport(imported)
+	imp.nextLeaf = imp.To
+	k.imports[imp.From] = imp
+	return imp, k.extendImport(imp)
 }
 
-// extendImport reads the leaves that the ledger has got since the last call, and adds the commands
-// that belong to the import.
-func (k *Keeper) extendImport(imported *knownImport) error {
-	for size := k.checker.Load().Head.Size; !imported.isComplete && imported.nextLeaf < size; imported.nextLeaf++ {
-		reports, err := k.readReports(imported.nextLeaf)
+// extendImport reads the leaves appended since the last call and adds the commands that continue
+// the import.
+func (k *Keeper) extendImport(imp *knownImport) error {
+	for size := k.checker.Load().Head.Size; !imp.isComplete && imp.nextLeaf < size; imp.nextLeaf++ {
+		reports, err := k.readReports(imp.nextLeaf)
 		if err != nil {
 			return err
 		}
-		if reports == nil || reports.At-imported.End > importrun.MaxLiftPause {
-			imported.isComplete = true
+		if reports == nil || reports.At-imp.End > importrun.MaxLiftPause {
+			imp.isComplete = true
 			return nil
 		}
-		if reports.Author != imported.Reporter {
+		if reports.Author != imp.Reporter {
 			continue
 		}
-		if imported.Add(imported.nextLeaf, reports) {
-			imported.endedInFill = 0
-			k.imports[imported.nextLeaf] = imported
+		if imp.Add(imp.nextLeaf, reports) {
+			imp.endedInFill = 0
+			k.imports[imp.nextLeaf] = imp
 		} else if len(reports.ReportedListings) > 0 { // this command begins another import
-			imported.isComplete = true
+			imp.isComplete = true
 			return nil
 		}
 	}
 	return nil
 }
 
-// hasImportEnded reports whether none of the listings that an import has made or revised is in
-// force. A suspended listing is not in force.
-func (k *Keeper) hasImportEnded(view *check.View, imported *knownImport) (bool, error) {
-	if imported.endedInFill != k.fills {
-		imported.endedFrom, imported.endedInFill = imported.To, k.fills
+// hasImportEnded reports whether no listing of an import is in force. Suspended listings do not
+// count as in force.
+func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error) {
+	if imp.endedInFill != k.fillCount {
+		imp.endedFrom, imp.endedInFill = imp.To, k.fillCount
 	}
 	now, reader := max(k.Now().UnixMilli(), view.Time), k.state.Reader()
-	for ; imported.endedFrom > imported.From; imported.endedFrom-- {
-		reports, err := k.readReports(imported.endedFrom - 1)
+	for ; imp.endedFrom > imp.From; imp.endedFrom-- {
+		reports, err := k.readReports(imp.endedFrom - 1)
 		if err != nil {
 			return false, err
 		}
-		if reports == nil || reports.Author != imported.Reporter {
+		if reports == nil || reports.Author != imp.Reporter {
 			continue
 		}
 		for _, id := range reports.ReportedListings {
@@ -126,10 +126,10 @@ func (k *Keeper) hasImportEnded(view *check.View, imported *knownImport) (bool, 
 	return true, nil
 }
 
-// prepareImports is called when fill begins. It makes hasImportEnded look at all listings again, and
-// limits the memory for imports.
+// prepareImports runs at the start of fill. It invalidates the results of hasImportEnded, and
+// clears the import cache if it is too large.
 func (k *Keeper) prepareImports() {
-	k.fills++
+	k.fillCount++
 	if len(k.imports) > maxImportLeaves {
 		clear(k.imports)
 	}

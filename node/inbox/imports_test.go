@@ -8,16 +8,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// phoneTokens returns the tokens of the phones with the numbers from, from+1 and so on.
-func phoneTokens(from, count int) (list []risk.Token) {
+// phoneTokens returns count consecutive phone tokens, starting at from.
+func phoneTokens(from, count int) (tokens []risk.Token) {
 	for i := range count {
-		list = append(list, phoneToken(from+i))
+		tokens = append(tokens, phoneToken(from+i))
 	}
-	return list
+	return tokens
 }
 
-// reportMany makes an institution list many phones with one command. The command comes a minute after the previous
-// one, so each call is a separate import.
+// reportMany lists count phones in one command. It first advances the clock by a minute, so that
+// each call is a separate import.
 func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (ids []risk.ListingID) {
 	inbox.t.Helper()
 	inbox.At = inbox.At.Add(time.Minute)
@@ -41,8 +41,8 @@ func (inbox *testInbox) suspend(op risk.ItemOp, ids ...risk.ListingID) {
 	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
 }
 
-// The hub suspends the listings of the first and the third import. Each of these two imports must have an entry with a
-// command that undoes it. Neither command may undo the second import, which is correct.
+// The hub suspends the first and third of three imports. Each suspended import must get an entry
+// that offers an undo command. Neither command may cover the second import.
 func TestEachSuspendedImportHasItsOwnCommand(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	var imports [3][]risk.ListingID
@@ -71,26 +71,26 @@ func TestPartlySuspendedImportOffersNoCommand(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	listings := inbox.reportMany(inbox.Members[0], 0, 40)
 	inbox.suspend(risk.ItemSuspend, listings[:30]...)
-	list, _ := inbox.After(0, Most, []string{New})
-	if len(list) != 1 || list[0].Count != 30 || list[0].UndoTo != 0 {
-		t.Fatalf("got %v", list)
+	entries, _ := inbox.After(0, Most, []string{New})
+	if len(entries) != 1 || entries[0].Count != 30 || entries[0].UndoTo != 0 {
+		t.Fatalf("got %v", entries)
 	}
 	inbox.suspend(risk.ItemSuspend, listings[30:]...) // ten more listings change the same entry
-	if e := inbox.Get(list[0].Id); e.Count != 40 || e.UndoFrom != listings[0].Leaf {
+	if e := inbox.Get(entries[0].Id); e.Count != 40 || e.UndoFrom != listings[0].Leaf {
 		t.Errorf("after all listings were suspended: %v", e)
 	}
 	inbox.suspend(risk.ItemResume, listings...)
-	if e := inbox.Get(list[0].Id); e.What != "report_resumed" || e.Count != 40 || e.UndoTo != 0 {
+	if e := inbox.Get(entries[0].Id); e.What != "report_resumed" || e.Count != 40 || e.UndoTo != 0 {
 		t.Errorf("after all listings were resumed: %v", e)
 	}
 	inbox.undo(inbox.Members[0], listings[0].Leaf, listings[0].Leaf+1, false, listings...)
-	if got := inbox.entryState(list[0].Id); got != "report_resumed done undone" {
+	if got := inbox.entryState(entries[0].Id); got != "report_resumed done undone" {
 		t.Errorf("after the import was undone: %q", got)
 	}
 }
 
-// An import can revise the listings of an older import. If the hub suspends these listings, the entry offers to undo
-// only the newer import.
+// An import can revise the listings of an older import. If the hub suspends those listings, the
+// entry must offer to undo only the newer import.
 func TestRevisionIsUndoneWithoutOlderImport(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	olderListings := inbox.reportMany(inbox.Members[0], 0, 30)
@@ -98,8 +98,8 @@ func TestRevisionIsUndoneWithoutOlderImport(t *testing.T) {
 	inbox.Report(inbox.Members[0], 1, phoneTokens(0, 30)...)
 	revision := inbox.Store.Head().Size - 1
 	inbox.suspend(risk.ItemSuspend, olderListings...)
-	list, _ := inbox.After(0, Most, []string{New})
-	if len(list) != 1 || list[0].UndoFrom != revision || list[0].UndoTo != revision+1 {
-		t.Errorf("got %v, want only the command of leaf %d", list, revision)
+	entries, _ := inbox.After(0, Most, []string{New})
+	if len(entries) != 1 || entries[0].UndoFrom != revision || entries[0].UndoTo != revision+1 {
+		t.Errorf("got %v, want only the command of leaf %d", entries, revision)
 	}
 }

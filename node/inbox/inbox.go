@@ -1,15 +1,15 @@
-// Package inbox stores the open tasks of an institution, which are called entries, at all of its nodes:
+// Package inbox stores an institution's open tasks, called entries, and replicates them across its nodes:
 //
 // - inbox.go: reads and changes entries
 // - records.go: the formats of entries in memory and on disk
-// - keeper.go: makes entries, and remembers how far it has read the ledger
+// - keeper.go: creates entries and tracks the read position in the ledger
 // - ledger.go: finds commands in the ledger that concern the institution
 // - imports.go: finds the commands that belong to one import
 // - passedpayments.go: entries for payments whose payee was listed after the payment
 // - payees.go: one such entry for a payee with several listings
 // - releasedpayments.go: one entry for all stopped payments that can go on after a change of rules
 // - undo.go: closes or reopens entries when reports are undone
-// - weight.go: the entry that says that the institution's reports count less in checks than before
+// - weight.go: the entry for a drop in the weight of the institution's reports
 // - datause.go: the entries for changed purposes of the institution, and for new keys of auditors
 // - departures.go: entries for partners that were suspended or have left
 // - unneededexceptions.go: the entry for unneeded exceptions (the institution's own advice about subjects)
@@ -54,29 +54,29 @@ const (
 )
 
 const (
-	// Keep is the time for which an entry is stored after its last change. KeepDone is this time for entries in the
-	// state done.
+	// Keep is how long an entry is retained after its last change. KeepDone applies instead to
+	// entries in state Done.
 	Keep, KeepDone = 180 * 24 * time.Hour, 30 * 24 * time.Hour
-	// Most is the maximum number of entries. If there are more, the oldest done entries are deleted first,
-	// then the oldest other entries.
+	// Most is the maximum number of entries. Beyond it, the oldest entries are deleted, starting
+	// with those in state Done.
 	Most = 20_000
 )
 
-// Box is an open inbox. Any number of goroutines may use it.
+// Box is an open inbox. It is safe for concurrent use.
 type Box struct {
-	now      func() time.Time
-	path     string
-	node     string // name of this node, for its counts of payments
-	shared   *shared.Set
-	ownStore *shared.Store // set only by [Open]; [Keeper] uses the node's store
+	now          func() time.Time
+	path         string
+	node         string // id of this node, used in its payment count records
+	shared       *shared.Set
+	privateStore *shared.Store // set only by [Open]; [Keeper] uses the node's store
 
 	mu             sync.Mutex
-	file           *recordfile.File             // has ledgerSize and alertCursor
-	ledgerSize     uint64                       // this node has read the ledger up to this size
-	alertCursor    uint64                       // this node has read the alerts up to this cursor
-	entries        map[string]*keptEntry        // by id
+	file           *recordfile.File             // persists ledgerSize and alertCursor
+	ledgerSize     uint64                       // read position in the ledger
+	alertCursor    uint64                       // read position in the alerts
+	entries        map[string]*storedEntry      // by id
 	paymentsByNode map[string]map[string]uint32 // number of payments found, by entry id and node
-	changed        chan struct{}                // closed with the next change
+	changed        chan struct{}                // closed on the next change
 }
 
 // Open opens an inbox that no other node shares.
@@ -87,26 +87,26 @@ func Open(path string, now func() time.Time) (*Box, error) {
 	if err != nil {
 		return nil, errors.Join(err, records.Close())
 	}
-	b.ownStore = records
+	b.privateStore = records
 	return b, nil
 }
 
 func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
-	b := &Box{now: e.Now, path: path, node: e.ID.String(), entries: map[string]*keptEntry{}, paymentsByNode: map[string]map[string]uint32{}, changed: make(chan struct{})}
+	b := &Box{now: e.Now, path: path, node: e.ID.String(), entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{}, changed: make(chan struct{})}
 	var err error
 	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * Most, MaxBytes: 1 << 30, RemovedRetention: 48 * time.Hour, OnChange: b.applyRecords})
 	if err != nil {
 		return nil, err
 	}
-	// The record with an entry's number of payments can come before the record of the entry, so read all records twice.
+	// An entry's payment count can precede the entry itself, so apply all records twice.
 	for range 2 {
 		for r := range b.shared.All() {
 			b.applyRecord(&r)
 		}
 	}
-	olderEntries, err := b.readFile()
+	legacyRecords, err := b.readFile()
 	if err == nil {
-		err = b.shared.Put(olderEntries...)
+		err = b.shared.Put(legacyRecords...)
 	}
 	if err == nil {
 		err = b.writeFile() // the old entries are in the shared records now
@@ -124,10 +124,10 @@ func (b *Box) Close() error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return errors.Join(b.file.Close(), b.ownStore.Close())
+	return errors.Join(b.file.Close(), b.privateStore.Close())
 }
 
-// applyRecords applies changes that were made at this node or at another one.
+// applyRecords applies local and replicated changes.
 func (b *Box) applyRecords(records []shared.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -141,21 +141,22 @@ func (b *Box) applyRecords(records []shared.Record) {
 // event is a change to an entry.
 type event struct {
 	id string
-	// change changes the entry, and reports whether a person has to do something because of the event.
+	// change modifies the entry and reports whether it now needs a person's attention.
 	change func(*apiv1.InboxEntry) (mustAct bool)
-	// isDerived is true if the institution's other nodes find the same event by themselves. If a person has changed the
-	// entry at another node, the person's change replaces the change of this event.
+	// isDerived is true if every node of the institution computes this event independently. A
+	// person's change at another node takes precedence over a derived event.
 	isDerived bool
-	// ledgerSizes has the size of the ledger before and after the event, or zeros if the event does not follow from the
-	// ledger. An event is skipped if its entry was already changed by this event or a later one.
+	// ledgerSizes is zero if the event does not come from the ledger. Otherwise the event is
+	// skipped if its entry already reflects this ledger position.
 	ledgerSizes
 	payments uint32 // number of payments that this event adds to the entry
 }
 
-// Put changes an entry, or adds an entry with this id. The entry gets the state new if change returns true, which means
-// that a person has to do something. Put is for changes that each node of the institution makes by itself. Such a
-// change does not replace a change that a person has made at another node. For a change that only this node makes, use
-// [Keeper.Put].
+// Put applies change to the entry with the given id. If change returns true, the entry needs a
+// person's attention: it is created if necessary, and its state is set to New.
+//
+// Use Put for changes that every node of the institution makes independently. They never overwrite
+// a person's change at another node. For changes that only this node makes, use [Keeper.Put].
 func (b *Box) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error {
 	return b.putEvents(event{id: id, change: change, isDerived: true})
 }
@@ -180,16 +181,16 @@ func (b *Box) putEvents(events ...event) error {
 func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	changed, newPayments := map[string]*keptEntry{}, map[string]uint32{}
-	var lastEvents []*event // the last event of each entry
+	updatedEntries, newPayments := map[string]*storedEntry{}, map[string]uint32{}
+	var firstEvents []*event // one event per changed entry
 	for i := range events {
 		event := &events[i]
 		previousEntry := b.entries[event.id]
 		if previousEntry != nil && event.ledgerSizes != (ledgerSizes{}) && previousEntry.ledgerSize > event.sizeBefore {
 			continue
 		}
-		previousEntry = cmp.Or(changed[event.id], previousEntry)
-		changedEntry := keptEntry{entry: &apiv1.InboxEntry{Id: event.id}}
+		previousEntry = cmp.Or(updatedEntries[event.id], previousEntry)
+		changedEntry := storedEntry{entry: &apiv1.InboxEntry{Id: event.id}}
 		if previousEntry != nil {
 			changedEntry = *previousEntry
 			changedEntry.entry = proto.CloneOf(previousEntry.entry)
@@ -202,16 +203,16 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 			changedEntry.entry.State, changedEntry.entry.By, changedEntry.entry.Result, changedEntry.entry.AtMs = New, "", "", b.now().UnixMilli()
 		}
 		changedEntry.ledgerSize = max(changedEntry.ledgerSize, event.sizeAfter)
-		if changed[event.id] == nil {
-			lastEvents = append(lastEvents, event)
+		if updatedEntries[event.id] == nil {
+			firstEvents = append(firstEvents, event)
 		}
-		changed[event.id] = &changedEntry
+		updatedEntries[event.id] = &changedEntry
 		newPayments[event.id] += event.payments
 	}
-	for _, event := range lastEvents {
-		kept, entryPayments := changed[event.id], newPayments[event.id]
-		kept.earlierPayments = b.countPayments(event.id) + entryPayments - kept.entry.Payments
-		r := b.entryRecord(kept)
+	for _, event := range firstEvents {
+		stored, entryPayments := updatedEntries[event.id], newPayments[event.id]
+		stored.earlierPayments = b.countPayments(event.id) + entryPayments - stored.entry.Payments
+		r := b.entryRecord(stored)
 		r.IsDerived = event.isDerived
 		if entryPayments > 0 {
 			records = append(records, b.countRecord(event.id, b.paymentsByNode[event.id][b.node]+entryPayments, r.EndsAt))
@@ -221,7 +222,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	return records
 }
 
-// ErrNoEntry is the error for an id that no entry has.
+// ErrNoEntry is returned for an unknown entry id.
 var ErrNoEntry = errors.New("id: there is no such entry; it may have expired, see risknet inbox tail")
 
 // Handle assigns, closes or reopens an entry, even if a colleague has taken or closed it.
@@ -229,17 +230,17 @@ func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
 	return b.Follow(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
 }
 
-// OtherError is the error for a request about an entry that another person (a colleague) has taken, or has closed with
-// another result.
+// OtherError is returned if a colleague has already taken the entry, or closed it with a different
+// result.
 type OtherError struct{ colleague, action string }
 
 func (e *OtherError) Error() string {
 	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
 }
 
-// Follow assigns, closes or reopens an entry, as a request says. If a colleague has taken or closed the entry, Follow
-// returns an [OtherError], unless req.Anyway is set. A dry run changes nothing, and only returns the entry as the
-// request would change it.
+// Follow assigns, closes or reopens an entry as specified by req. If a colleague has taken or
+// closed the entry, Follow returns an [OtherError], unless req.Anyway is set. A dry run returns the
+// resulting entry without saving it.
 func (b *Box) Follow(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
 	err = b.shared.Change(func() ([]shared.Record, error) {
 		b.mu.Lock()
@@ -295,44 +296,44 @@ func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) err
 func (b *Box) Get(id string) *apiv1.InboxEntry {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if kept := b.entries[id]; kept != nil {
-		return kept.entry
+	if stored := b.entries[id]; stored != nil {
+		return stored.entry
 	}
 	return nil
 }
 
-// After returns the entries after a cursor that have one of the states, ordered by cursor. Without states, it returns
-// entries in any state. more is true if there are more entries than limit.
-func (b *Box) After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool) {
+// After returns up to limit entries that follow cursor, in cursor order, and reports whether more
+// remain. If states is not empty, it returns only entries in those states.
+func (b *Box) After(cursor uint64, limit int, states []string) (entries []*apiv1.InboxEntry, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, kept := range b.entries {
-		if kept.entry.Cursor > cursor && (len(states) == 0 || slices.Contains(states, kept.entry.State)) {
-			list = append(list, kept.entry)
+	for _, stored := range b.entries {
+		if stored.entry.Cursor > cursor && (len(states) == 0 || slices.Contains(states, stored.entry.State)) {
+			entries = append(entries, stored.entry)
 		}
 	}
-	slices.SortFunc(list, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Cursor, b.Cursor) })
-	if len(list) > limit {
-		return list[:limit], true
+	slices.SortFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Cursor, b.Cursor) })
+	if len(entries) > limit {
+		return entries[:limit], true
 	}
-	return list, false
+	return entries, false
 }
 
-// Changed returns a channel that is closed with the next change.
+// Changed returns a channel that is closed on the next change.
 func (b *Box) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.changed
 }
 
-// Seen returns the ledger size and the cursor of the alerts up to which this node has read. Both are zero at first.
+// Seen returns this node's read positions in the ledger and in the alerts. Both start at zero.
 func (b *Box) Seen() (size, alertCursor uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.ledgerSize, b.alertCursor
 }
 
-// See saves what this node has read: the size of the ledger and the cursor of the last alert. It also deletes expired
+// See saves this node's read positions in the ledger and in the alerts. It also deletes expired
 // entries.
 func (b *Box) See(size, alertCursor uint64) error {
 	b.mu.Lock()
@@ -357,12 +358,12 @@ func (b *Box) removeExpired() (idsOverLimit []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now().UnixMilli()
-	maps.DeleteFunc(b.entries, func(id string, kept *keptEntry) bool { return kept.expiresAt <= now })
+	maps.DeleteFunc(b.entries, func(id string, stored *storedEntry) bool { return stored.expiresAt <= now })
 	if len(b.entries) <= Most {
 		return nil
 	}
 	remaining := slices.Collect(maps.Values(b.entries))
-	slices.SortFunc(remaining, func(a, b *keptEntry) int {
+	slices.SortFunc(remaining, func(a, b *storedEntry) int {
 		if done := a.entry.State == Done; done != (b.entry.State == Done) {
 			if done {
 				return -1
@@ -371,8 +372,8 @@ func (b *Box) removeExpired() (idsOverLimit []string) {
 		}
 		return cmp.Compare(a.entry.Cursor, b.entry.Cursor)
 	})
-	for _, kept := range remaining[:len(remaining)-Most] {
-		idsOverLimit = append(idsOverLimit, kept.entry.Id)
+	for _, stored := range remaining[:len(remaining)-Most] {
+		idsOverLimit = append(idsOverLimit, stored.entry.Id)
 	}
 	return idsOverLimit
 }

@@ -48,17 +48,17 @@ func (b *testBox) putEntry(id, entryKind string) {
 	}
 }
 
-// wantEntries verifies the entries after a cursor, and returns the cursor of the last entry. want has an entry's id,
-// What and State, with the name of the person who has taken the entry directly behind the state.
+// wantEntries verifies the entries after a cursor and returns the last entry's cursor. Each want is
+// formatted like "m1 subject_listed takenLi": id, What, and State followed by the assignee.
 func (b *testBox) wantEntries(after uint64, want ...string) (last uint64) {
 	b.Helper()
-	list, _ := b.After(after, 100, nil)
+	entries, _ := b.After(after, 100, nil)
 	var got []string
-	for _, e := range list {
+	for _, e := range entries {
 		got, last = append(got, fmt.Sprint(e.Id, " ", e.What, " ", e.State, e.By)), e.Cursor
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		b.Errorf("after cursor %d: %q, want %q", after, got, want)
+		b.Errorf("after cursor %d: got %q, want %q", after, got, want)
 	}
 	return last
 }
@@ -76,7 +76,7 @@ func TestChangedEntryBecomesNewAgain(t *testing.T) {
 	b.reopen()
 	b.wantEntries(last, "m1 subject_cleared new")
 	if _, err := b.Handle("m3", Done, "", ""); err == nil {
-		t.Error("an entry that does not exist was closed")
+		t.Error("got no error for an unknown entry")
 	}
 }
 
@@ -101,12 +101,12 @@ func TestKilledProcessLosesOnlyLastChange(t *testing.T) {
 	b := openTestBox(t)
 	b.putEntry("m1", "subject_listed")
 	b.putEntry("m2", "subject_listed")
-	complete, err := os.ReadFile(b.recordsPath())
+	intactFile, err := os.ReadFile(b.recordsPath())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for missingBytes := 1; missingBytes < 10; missingBytes++ {
-		if err := os.WriteFile(b.recordsPath(), complete[:len(complete)-missingBytes], 0o600); err != nil {
+		if err := os.WriteFile(b.recordsPath(), intactFile[:len(intactFile)-missingBytes], 0o600); err != nil {
 			t.Fatal(err)
 		}
 		b.reopen()
@@ -154,19 +154,19 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 	for name, c := range map[string]struct {
 		earlier []*request
 		in      *request
-		want    string // state, name and result, or the beginning of the error
+		want    string // "state assignee result", or a prefix of the error
 	}{
-		"Wang takes what Li has taken":                     {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang takes what Li has taken, anyway":             {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang", Anyway: true}, "taken Wang "},
-		"Li takes the same entry twice":                    {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Li"}, "taken Li "},
-		"Wang reopens what Li has taken":                   {[]*request{{State: Taken, By: "Li"}}, &request{State: New, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang closes what Li has taken":                    {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, By: "Wang"}, "id: Li has taken the entry"},
-		"somebody without a name closes what Li has taken": {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, Result: "3"}, "done Li 3"},
-		"closed again with another result":                 {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done, Result: "wrong"}, "id: Li has settled the entry as 3"},
-		"closed again without a result":                    {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done}, "done Li 3"},
-		"taken after it was closed":                        {[]*request{{State: Done, Result: "3"}}, &request{State: Taken, By: "Wang"}, "id: somebody else has settled the entry"},
-		"reopened after it was closed":                     {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: New}, "new  "},
-		"taken in a dry run":                               {nil, &request{State: Taken, By: "Wang", DryRun: true}, "taken Wang "},
+		"Wang takes Li's entry":               {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang takes Li's entry, anyway":       {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Wang", Anyway: true}, "taken Wang "},
+		"Li takes the same entry twice":       {[]*request{{State: Taken, By: "Li"}}, &request{State: Taken, By: "Li"}, "taken Li "},
+		"Wang reopens Li's entry":             {[]*request{{State: Taken, By: "Li"}}, &request{State: New, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang closes Li's entry":              {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, By: "Wang"}, "id: Li has taken the entry"},
+		"an anonymous user closes Li's entry": {[]*request{{State: Taken, By: "Li"}}, &request{State: Done, Result: "3"}, "done Li 3"},
+		"closed again with another result":    {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done, Result: "wrong"}, "id: Li has settled the entry as 3"},
+		"closed again without a result":       {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: Done}, "done Li 3"},
+		"taken after it was closed":           {[]*request{{State: Done, Result: "3"}}, &request{State: Taken, By: "Wang"}, "id: somebody else has settled the entry"},
+		"reopened after it was closed":        {[]*request{{State: Done, By: "Li", Result: "3"}}, &request{State: New}, "new  "},
+		"taken in a dry run":                  {nil, &request{State: Taken, By: "Wang", DryRun: true}, "taken Wang "},
 	} {
 		b := openTestBox(t)
 		b.putEntry("m1", "subject_listed")
@@ -194,22 +194,22 @@ func TestRequestCannotContradictColleague(t *testing.T) {
 	}
 }
 
-// An earlier release stored the entries in the file that now has only the positions up to which the node has read. The
-// entries must keep their cursors, so that a reader can continue after the last cursor that it knows. An entry that no
-// person has changed must not replace the same entry of another node, which a person may have changed.
+// An earlier release stored entries in the file that now holds only read positions. Migrated
+// entries must keep their cursors, so that readers can resume. An untouched entry must not
+// overwrite another node's copy, which a person may have changed.
 func TestEntriesOfOlderReleaseKeepTheirCursors(t *testing.T) {
 	b := openTestBox(t)
-	at := b.now.UnixMilli()
+	nowMillis := b.now.UnixMilli()
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
 	b.Box = nil
 	file, err := recordfile.Create(b.path, func(yield func([]byte) bool) {
 		for _, r := range []*apiv1.InboxRecord{
-			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: New, AtMs: at, Cursor: 3}},
-			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: New, AtMs: at, Cursor: 4}}, {Gone: "m2"},
-			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: New, AtMs: at, Cursor: 5, Payments: 7}},
-			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: Taken, By: "Li", AtMs: at, Cursor: 6}}, {Size: 9, Alert: 2},
+			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: New, AtMs: nowMillis, Cursor: 3}},
+			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: New, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"},
+			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: New, AtMs: nowMillis, Cursor: 5, Payments: 7}},
+			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: Taken, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
 		} {
 			data, err := r.MarshalVT()
 			if err != nil {
@@ -233,7 +233,7 @@ func TestEntriesOfOlderReleaseKeepTheirCursors(t *testing.T) {
 		}
 	}
 	if r, _ := b.shared.Get("p"); r.ChangedAt != 1 {
-		t.Errorf("an entry that nobody has taken has the time of change %d; want 1, which is earlier than any change by a person", r.ChangedAt)
+		t.Errorf("untouched entry: got ChangedAt %d, want 1 so that any person's change wins", r.ChangedAt)
 	}
 	b.putEntry("m2", "subject_listed")
 	b.wantEntries(6, "m2 subject_listed new")

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// State has the shared data that the keeper reads to make entries. [store.Store] implements it.
+// State is the replicated data from which a Keeper creates entries. [store.Store] implements it.
 type State interface {
 	Leaf(index uint64) ([]byte, error)
 	Head() risk.Head
@@ -33,17 +33,18 @@ type State interface {
 	Reader() *store.Reader
 }
 
-// Alerts has the look-back alerts, which are messages about earlier payments. Most alerts are about a payment that
-// passed a check before its payee was listed. Package lookback implements this interface.
+// Alerts provides alerts about earlier payments. A typical alert concerns a payment that passed a
+// check before its payee was listed. Package lookback implements this interface.
 type Alerts interface {
 	// Alerts returns the alerts after a cursor, and the number of deleted alerts before them.
-	Alerts(after uint64, limit int) (list []store.Alert, lost uint64, err error)
-	// MoreAlerts returns a channel that is closed when there are more alerts than now.
+	Alerts(after uint64, limit int) (entries []store.Alert, lost uint64, err error)
+	// MoreAlerts returns a channel that is closed when new alerts arrive.
 	MoreAlerts() <-chan struct{}
 }
 
-// Keeper fills the institution's inbox. It makes entries because of commands in the ledger, listings of the
-// institution's merchants and other customers (its watched subjects), and alerts.
+// Keeper fills the institution's inbox. It creates entries from ledger commands, alerts, and
+// listings of watched subjects. Watched subjects are the institution's merchants and other
+// customers.
 type Keeper struct {
 	apiv1.UnimplementedInboxServer
 	*env.Env
@@ -53,7 +54,8 @@ type Keeper struct {
 	alerts     Alerts
 	reporterID func() risk.ID // the institution's reporter id; zero if not known yet
 	wakeSignal chan struct{}  // makes Run fill the inbox now; has capacity 1
-	// membersSignal tells watchDepartures that institutions or nodes have changed. It has capacity 1.
+	// membersSignal notifies watchDepartures that institutions or nodes have changed. It has
+	// capacity 1.
 	membersSignal chan struct{}
 
 	watchedSet      *shared.Set // the subjects that all nodes of the institution watch
@@ -63,17 +65,17 @@ type Keeper struct {
 	changedSubjects map[store.Key]struct{} // watched subjects whose listings have changed
 	absorbedSize    uint64                 // size of the ledger at the last call of Absorb
 
-	// undoneReports has the undone reports whose subjects updateWatched has not seen yet, by their listing.
-	// Only Run uses this field.
+	// undoneReports holds undone reports until updateWatched has processed their subjects. Only Run
+	// uses this field.
 	undoneReports map[risk.ListingID]undoneReport
-	// imports has the known imports, by the index of each command that belongs to them. fills is the number of calls of
-	// fill. Only Run uses these two fields.
-	imports map[uint64]*knownImport
-	fills   int
-	// exceptionsAt is the time when unneededExceptionEvents last counted the unneeded exceptions, in Unix milliseconds.
-	// Only Run uses this field.
-	exceptionsAt int64
-	knownAlerts  alertIndex // only Run uses this field
+	// imports maps the ledger index of a command to its import. fillCount counts the calls to fill.
+	// Only Run uses these two fields.
+	imports   map[uint64]*knownImport
+	fillCount int
+	// exceptionsCountedAt is when unneededExceptionEvents last counted, in Unix milliseconds. Only
+	// Run uses this field.
+	exceptionsCountedAt int64
+	seenAlerts          alertIndex // only Run uses this field
 }
 
 // OpenKeeper opens the inbox that all nodes of the institution share.
@@ -92,8 +94,8 @@ func newKeeper(e *env.Env) *Keeper {
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
-// Absorb records the watched subjects whose listings a transaction has changed. It must be quick, because the node
-// applies no further commands until Absorb returns.
+// Absorb records which watched subjects a transaction affects. It must be fast, because the node
+// applies no further commands until it returns.
 func (k *Keeper) Absorb(transaction *store.Cut) {
 	if k == nil {
 		return // the node is still opening its state
@@ -101,10 +103,10 @@ func (k *Keeper) Absorb(transaction *store.Cut) {
 	k.mu.Lock()
 	k.absorbedSize = transaction.Head.Size
 	if len(k.watched) > 0 {
-		for _, list := range [][]store.Touched{transaction.Linked, transaction.Unlinked} {
-			for i := range list {
-				if _, ok := k.watched[list[i].Key]; ok {
-					k.changedSubjects[list[i].Key] = struct{}{}
+		for _, touched := range [][]store.Touched{transaction.Linked, transaction.Unlinked} {
+			for i := range touched {
+				if _, ok := k.watched[touched[i].Key]; ok {
+					k.changedSubjects[touched[i].Key] = struct{}{}
 				}
 			}
 		}
@@ -120,23 +122,22 @@ func (k *Keeper) Absorb(transaction *store.Cut) {
 }
 
 const (
-	// fillInterval is the maximum time between two calls of fill. It is short, because fill also looks at deadlines.
-	fillInterval = time.Minute
-	// alertsPerRead is the number of alerts that are read at a time.
+	// fillInterval is the maximum time between calls to fill. It is short because fill also
+	// monitors deadlines.
+	fillInterval  = time.Minute
 	alertsPerRead = 256
-	// eventsPerWrite is the number of events that are written together, because each write waits
-	// for the disk.
+	// eventsPerWrite is the batch size for events. Each write waits for the disk.
 	eventsPerWrite = 1_000
 )
 
-// Run fills the inbox whenever there is something new, until the context ends. After an error, it reads the same data
-// again.
+// Run keeps the inbox up to date until ctx is canceled. After an error, it retries from the same
+// position.
 func (k *Keeper) Run(ctx context.Context) error {
 	var departures sync.WaitGroup
-	departures.Go(func() { k.watchDepartures(ctx) }) // it waits for other nodes, which must not delay other entries
+	departures.Go(func() { k.watchDepartures(ctx) }) // runs separately because it waits for other nodes
 	defer departures.Wait()
-	tick := time.NewTicker(fillInterval)
-	defer tick.Stop()
+	ticker := time.NewTicker(fillInterval)
+	defer ticker.Stop()
 	for {
 		moreAlerts := k.alerts.MoreAlerts()
 		if err := k.fill(ctx); err != nil && ctx.Err() == nil {
@@ -145,7 +146,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		select {
 		case <-k.wakeSignal:
 		case <-moreAlerts:
-		case <-tick.C:
+		case <-ticker.C:
 			k.scheduleListedSubjects()
 		case <-ctx.Done():
 			return nil
@@ -153,7 +154,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// fill changes the inbox because of everything that has happened since the last call.
+// fill updates the inbox with everything that happened since the last call.
 func (k *Keeper) fill(ctx context.Context) error {
 	k.prepareImports()
 	size, alertCursor := k.Seen()
@@ -171,15 +172,15 @@ func (k *Keeper) fill(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// readLedger reads all commands that the ledger has got since it had the given size. It returns the size up to which it
-// has read, and the view (the state after so many commands). If readLedger stops because of an error, the view contains
-// commands that readLedger has not read yet.
+// readLedger processes the commands from index size to the end of the ledger. It returns the new
+// read position and the latest view of the state. After an error, the view is ahead of the read
+// position.
 func (k *Keeper) readLedger(ctx context.Context, size uint64) (uint64, *check.View, error) {
 	view := k.checker.Load()
 	switch {
 	case size == 0:
-		size = k.findFirstOfLastDay(view.Head.Size)
-	case size > view.Head.Size: // older data has replaced the data of this node
+		size = k.findFirstRecentLeaf(view.Head.Size)
+	case size > view.Head.Size: // the node was restored from older data
 		size = view.Head.Size
 	}
 	for size < view.Head.Size && ctx.Err() == nil {
@@ -200,9 +201,9 @@ func (k *Keeper) readLedger(ctx context.Context, size uint64) (uint64, *check.Vi
 	return size, view, nil
 }
 
-// findFirstOfLastDay returns the index of the first command that this node has and that is at most a day old. size is
-// the size of the ledger. A new node begins to read at this command, because nobody has to act on older ones any more.
-func (k *Keeper) findFirstOfLastDay(size uint64) uint64 {
+// findFirstRecentLeaf returns the index of the first locally stored command from the last 24 hours.
+// A new node starts reading there, because older commands no longer need action.
+func (k *Keeper) findFirstRecentLeaf(size uint64) uint64 {
 	since := k.Now().Add(-24 * time.Hour).UnixMilli()
 	return uint64(sort.Search(int(size), func(i int) bool {
 		leaf, _, err := importrun.Read(k.state, uint64(i))
@@ -210,18 +211,18 @@ func (k *Keeper) findFirstOfLastDay(size uint64) uint64 {
 	}))
 }
 
-// reminderHours has the number of hours before its deadline at which an entry becomes new again, by the entry's field
-// What. A hold is money that an institution does not pay out yet, because a partner has asked for that.
+// reminderHours lists how many hours before its deadline an entry triggers a reminder. It is keyed
+// by the entry's What field.
 var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}, "hold_ending": {6}}
 
-// remind makes entries new again when their deadline is near, unless somebody has taken them. If the
-// deadline of a complaint has passed, remind reads the complaint again, because the state of a complaint
-// also changes if somebody does not answer in time.
+// remind flags entries again as their deadline approaches, unless someone has taken them. It also
+// reloads complaints whose deadline has passed, because a missed deadline changes a complaint's
+// state.
 func (k *Keeper) remind(sizes ledgerSizes) error {
-	list, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, Most, nil)
 	now := k.Now().UnixMilli()
 	var events []event
-	for _, entry := range list {
+	for _, entry := range entries {
 		if entry.Complaint != "" && entry.DueMs != 0 && now >= entry.DueMs {
 			id, err := risk.ParseID(entry.Complaint)
 			if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// readLeaf reads the command with an index in the ledger, and returns the changes that it makes to the inbox.
+// readLeaf reads the ledger command at index and returns the resulting inbox events.
 func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 	raw, err := k.state.Leaf(index)
 	if err != nil || raw == nil {
@@ -36,15 +36,15 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 			return k.ownReportEvents(leaf.Outcomes, ownID, leaf.At, sizes)
 		}
 	case *risk.Complain:
-		for i, f := range params.Filings {
+		for i, filing := range params.Filings {
 			if isAccepted(i) {
-				complaints = append(complaints, f.Complaint)
+				complaints = append(complaints, filing.Complaint)
 			}
 		}
 	case *risk.AnswerComplaints:
-		for i, a := range params.Answers {
-			if a.Act != risk.Share && isAccepted(i) {
-				complaints = append(complaints, a.Complaint)
+		for i, answer := range params.Answers {
+			if answer.Act != risk.Share && isAccepted(i) {
+				complaints = append(complaints, answer.Complaint)
 			}
 		}
 	case *risk.Undo:
@@ -62,7 +62,7 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		head, err := k.state.RulesHead()
 		return []event{sizes.newRulesEvent(head.Active)}, err
 	}
-	return k.eventsOfComplaints(complaints, sizes)
+	return k.complaintBatchEvents(complaints, sizes)
 }
 
 func (s ledgerSizes) newRulesEvent(version uint32) event {
@@ -72,11 +72,11 @@ func (s ledgerSizes) newRulesEvent(version uint32) event {
 	})
 }
 
-// ledgerSizes has the size of the ledger before and after an event. Both sizes are the same if no command has caused
-// the event, for example because a deadline has passed, or if this node does not have the command.
+// ledgerSizes holds the size of the ledger before and after an event. The sizes are equal if no
+// command caused the event, as with a missed deadline, or if this node lacks the command.
 type ledgerSizes struct{ sizeBefore, sizeAfter uint64 }
 
-// newEvent returns an event that each node of the institution finds by itself.
+// newEvent returns an event that every node of the institution derives independently.
 func (s ledgerSizes) newEvent(id string, change func(*apiv1.InboxEntry) bool) event {
 	return event{id: id, change: change, isDerived: true, ledgerSizes: s}
 }
@@ -85,22 +85,22 @@ func (s ledgerSizes) newEvent(id string, change func(*apiv1.InboxEntry) bool) ev
 // the listings share one entry.
 const maxSeparateEntries = 20
 
-// ownReportEvents returns the events of a command with which another institution has lifted, suspended or resumed
-// listings of this institution. ownID is the reporter id of this institution.
+// ownReportEvents returns the events for a command in which another institution lifted, suspended
+// or resumed this institution's listings. ownID is this institution's reporter id.
 func (k *Keeper) ownReportEvents(outcomes []risk.Outcome, ownID risk.ID, commandTime int64, sizes ledgerSizes) (events []event, err error) {
 	entryKindByStatus := map[risk.Status]string{risk.Lifted: "report_lifted", risk.Erased: "report_lifted", risk.WasSuspended: "report_suspended", risk.WasResumed: "report_resumed"}
 	changedIDs := map[string][]risk.ListingID{}
-	for _, out := range outcomes {
-		entryKind := entryKindByStatus[out.Status]
+	for _, outcome := range outcomes {
+		entryKind := entryKindByStatus[outcome.Status]
 		if entryKind == "" {
 			continue
 		}
-		reporter, err := k.state.ReporterOf(out.Target)
+		reporter, err := k.state.ReporterOf(outcome.Target)
 		if err != nil {
 			return nil, err
 		}
 		if reporter == ownID.String() {
-			changedIDs[entryKind] = append(changedIDs[entryKind], out.Target)
+			changedIDs[entryKind] = append(changedIDs[entryKind], outcome.Target)
 		}
 	}
 	for _, entryKind := range slices.Sorted(maps.Keys(changedIDs)) {
@@ -109,14 +109,14 @@ func (k *Keeper) ownReportEvents(outcomes []risk.Outcome, ownID risk.ID, command
 			return nil, err
 		}
 		var separateIDs []risk.ListingID
-		for _, imported := range slices.SortedFunc(maps.Keys(idsByImport), func(a, b *knownImport) int { return cmp.Compare(a.From, b.From) }) {
-			ids, entry := idsByImport[imported], k.Get(importReportsEntryID(imported))
+		for _, imp := range slices.SortedFunc(maps.Keys(idsByImport), func(a, b *knownImport) int { return cmp.Compare(a.From, b.From) }) {
+			ids, entry := idsByImport[imp], k.Get(importReportsEntryID(imp))
 			isContinued := entry.GetWhat() == entryKind && commandTime-entry.GetSinceMs() <= importrun.MaxLiftPause
 			if len(ids) <= maxSeparateEntries && !isContinued {
 				separateIDs = append(separateIDs, ids...)
 				continue
 			}
-			importEvent, err := k.importReportsEvent(entryKind, ids, imported, commandTime, sizes)
+			importEvent, err := k.importReportsEvent(entryKind, ids, imp, commandTime, sizes)
 			if err != nil {
 				return nil, err
 			}
@@ -127,7 +127,7 @@ func (k *Keeper) ownReportEvents(outcomes []risk.Outcome, ownID risk.ID, command
 	return events, nil
 }
 
-// groupByImport groups listings by the import that has made or last revised them.
+// groupByImport groups listings by the import that created or last revised them.
 func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.ListingID, error) {
 	idsByImport, view, reader := map[*knownImport][]risk.ListingID{}, k.checker.Load(), k.state.Reader()
 	for _, id := range ids {
@@ -139,32 +139,31 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 		if standing != nil {
 			leaf = standing.Listing.Rev.Leaf
 		}
-		imported, err := k.findImport(leaf)
+		imp, err := k.findImport(leaf)
 		if err != nil {
 			return nil, err
 		}
-		idsByImport[imported] = append(idsByImport[imported], id)
+		idsByImport[imp] = append(idsByImport[imp], id)
 	}
 	return idsByImport, nil
 }
 
-// If other institutions suspend or lift many listings of an import that this institution has made, these listings share
-// one entry. importReportsEntryID returns the id of this entry.
-func importReportsEntryID(imported *knownImport) string { return fmt.Sprint("reports-", imported.From) }
+// importReportsEntryID returns the id of the entry shared by an import's listings. The entry is
+// used when another institution suspends or lifts many of them.
+func importReportsEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
 
-// importReportsEvent returns the change to the entry that the changed listings of an import share. ids has the listings
-// that the last command has changed. The entry offers a command that undoes the whole import, but only if none of the
-// import's listings is in force any more.
-func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imported *knownImport, commandTime int64, sizes ledgerSizes) (event, error) {
+// importReportsEvent returns an event that adds the listings in ids to the import's shared entry.
+// The entry offers to undo the whole import only if none of its listings is still in force.
+func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, sizes ledgerSizes) (event, error) {
 	canUndo := false
 	if entryKind == "report_suspended" {
 		var err error
-		if canUndo, err = k.hasImportEnded(k.checker.Load(), imported); err != nil {
+		if canUndo, err = k.hasImportEnded(k.checker.Load(), imp); err != nil {
 			return event{}, err
 		}
 	}
-	from, to := imported.From, imported.To
-	return sizes.newEvent(importReportsEntryID(imported), func(e *apiv1.InboxEntry) bool {
+	from, to := imp.From, imp.To
+	return sizes.newEvent(importReportsEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		if e.What != entryKind || commandTime-e.SinceMs > importrun.MaxLiftPause {
 			e.What, e.Count, e.Listing = entryKind, 0, ids[0].String()
 		}
@@ -177,8 +176,8 @@ func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, impo
 	}), nil
 }
 
-// separateListingEvents returns events with a separate entry for each listing. If there are more listings than
-// maxSeparateEntries, they share one entry, and so do all such listings of one day.
+// separateListingEvents returns one event per listing. If there are more than maxSeparateEntries
+// listings, it adds them all to a single daily entry instead.
 func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime int64, sizes ledgerSizes) (events []event) {
 	if len(ids) > maxSeparateEntries {
 		day := time.UnixMilli(commandTime).UTC().Format(time.DateOnly)
@@ -204,35 +203,35 @@ func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime i
 // openComplaintEvents returns the events of all open complaints. It is called if this node lacks
 // some commands, and so cannot know which complaints they have changed.
 func (k *Keeper) openComplaintEvents(ctx context.Context, sizes ledgerSizes) ([]event, error) {
-	var open []risk.ID
+	var openIDs []risk.ID
 	if err := k.state.Complaints(ctx, func(c *risk.Complaint) {
 		if !c.State.Closed() {
-			open = append(open, c.ID)
+			openIDs = append(openIDs, c.ID)
 		}
 	}); err != nil {
 		return nil, err
 	}
-	return k.eventsOfComplaints(open, sizes)
+	return k.complaintBatchEvents(openIDs, sizes)
 }
 
-func (k *Keeper) eventsOfComplaints(ids []risk.ID, sizes ledgerSizes) (events []event, err error) {
+func (k *Keeper) complaintBatchEvents(ids []risk.ID, sizes ledgerSizes) (events []event, err error) {
 	for _, id := range ids {
-		found, err := k.complaintEvents(id, sizes)
+		batch, err := k.complaintEvents(id, sizes)
 		if err != nil {
 			return nil, err
 		}
-		events = append(events, found...)
+		events = append(events, batch...)
 	}
 	return events, nil
 }
 
-// Put changes an entry like [Box.Put], but is for changes that the institution's other nodes do not make by themselves.
+// Put is like [Box.Put], but for changes that only this node makes.
 func (k *Keeper) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error {
 	return k.putEvents(event{id: id, change: change})
 }
 
-// RecordPassedComplaints records complaints that the institution has sent (passed) to the hub. The hub files these
-// complaints. The ledger does not show which institution has passed a complaint to the hub.
+// RecordPassedComplaints records complaints that the institution forwarded to the hub for filing.
+// The ledger does not show which institution forwarded a complaint.
 func (k *Keeper) RecordPassedComplaints(complaints, listings []string) error {
 	for i, id := range complaints {
 		if err := k.Put("complaint-"+id, func(e *apiv1.InboxEntry) bool {
@@ -256,8 +255,8 @@ func (k *Keeper) RecordProductRequest(product, acquirer string) error {
 	})
 }
 
-// productEvents returns the events of the hub's decisions about products. It ignores products for which
-// RecordProductRequest has made no entry, because the institution has not asked for them.
+// productEvents returns the events for the hub's decisions about products. It considers only
+// products recorded by RecordProductRequest.
 func (k *Keeper) productEvents(changes []risk.PermitChange, sizes ledgerSizes) (events []event) {
 	outcomes := map[risk.PermitAct]risk.PermitState{risk.GrantPermit: risk.PermitGranted, risk.RefusePermit: risk.PermitRefused, risk.RevokePermit: risk.PermitRevoked}
 	for _, c := range changes {
@@ -271,19 +270,19 @@ func (k *Keeper) productEvents(changes []risk.PermitChange, sizes ledgerSizes) (
 	return events
 }
 
-// maxTimeToFile is the time in which the hub files a complaint that an institution has passed to it. After this time,
-// the institution can send another complaint about the same listing.
-const maxTimeToFile = 7 * 24 * time.Hour
+// filingTimeout is how long the hub has to file a forwarded complaint. After that, the institution
+// may send another complaint about the same listing.
+const filingTimeout = 7 * 24 * time.Hour
 
-// PassedComplaints returns the complaints that RecordPassedComplaints has recorded, and the ids of the listings whose
-// complaints the hub has not filed yet.
+// PassedComplaints returns the complaints recorded by RecordPassedComplaints. It also returns the
+// ids of the listings whose complaints still await filing.
 func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
 	complaints, waitingListings = map[risk.ID]bool{}, map[string]bool{}
-	list, _ := k.After(0, Most, nil)
-	for _, e := range list {
+	entries, _ := k.After(0, Most, nil)
+	for _, e := range entries {
 		if id, err := risk.ParseID(e.Complaint); err == nil && e.Passed {
 			complaints[id] = true
-			if e.What == "complaint_passed" && k.Now().Sub(time.UnixMilli(e.AtMs)) < maxTimeToFile {
+			if e.What == "complaint_passed" && k.Now().Sub(time.UnixMilli(e.AtMs)) < filingTimeout {
 				waitingListings[e.Listing] = true
 			}
 		}
@@ -291,13 +290,12 @@ func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListing
 	return complaints, waitingListings
 }
 
-// complaintEvents returns the change to the entry of a complaint. There is an entry if the complaint is about one of
-// the institution's listings, if the institution has filed the complaint, or if the institution has to answer or decide
-// it.
+// complaintEvents returns an event that updates a complaint's entry. A complaint gets an entry if
+// this institution reported the listing, filed the complaint, or must act next.
 func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error) {
 	ownID := k.reporterID()
-	c, _, err := k.state.Complaint(id)
-	if err != nil || c == nil || ownID.IsZero() {
+	complaint, _, err := k.state.Complaint(id)
+	if err != nil || complaint == nil || ownID.IsZero() {
 		return nil, err
 	}
 	network, err := k.state.Network()
@@ -305,22 +303,22 @@ func (k *Keeper) complaintEvents(id risk.ID, sizes ledgerSizes) ([]event, error)
 		return nil, err
 	}
 	now := k.Now().UnixMilli()
-	state := c.StateAt(now)
-	responsible := map[string]risk.ID{"reporter": c.Reporter, "filer": c.Filer, "hub": network.Hub}[state.WaitsFor()]
+	state := complaint.StateAt(now)
+	responsible := map[string]risk.ID{"reporter": complaint.Reporter, "filer": complaint.Filer, "hub": network.Hub}[state.WaitsFor()]
 	hasEntry := k.Get("complaint-"+id.String()) != nil
-	if responsible != ownID && c.Reporter != ownID && c.Filer != ownID && !hasEntry {
+	if responsible != ownID && complaint.Reporter != ownID && complaint.Filer != ownID && !hasEntry {
 		return nil, nil
 	}
 	return []event{sizes.newEvent("complaint-"+id.String(), func(e *apiv1.InboxEntry) bool {
 		before := [...]any{e.What, e.Outcome, e.DueMs}
 		responsible := responsible
-		if e.Passed && state == risk.MorePapers { // the hub has filed the complaint for this institution
+		if e.Passed && state == risk.MorePapers { // the hub filed it on this institution's behalf
 			responsible = ownID
 		}
-		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), c.Listing.String(), c.Due(now), ""
+		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), complaint.Listing.String(), complaint.Due(now), ""
 		isLate := e.DueMs != 0 && now >= e.DueMs
 		if isLate {
-			e.DueMs = c.Ends // zero if the hub is late
+			e.DueMs = complaint.Ends // zero if the hub is late
 		}
 		switch {
 		case responsible == ownID && isLate:

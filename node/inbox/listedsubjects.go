@@ -11,22 +11,22 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Usually each watched subject (a merchant or other customer of the institution) has its own entry. But if one import
-// lists very many watched subjects, thousands of entries would hide all others. So these subjects share one entry. A
-// subject keeps its separate entry if another import has listed the subject too, or if somebody has acted on this
-// entry.
+// Watched subjects are the institution's merchants and other customers. Normally each listed
+// subject has a separate inbox entry. If one import lists many of them, they share an entry
+// instead, so that they do not flood the inbox. A subject keeps its separate entry if another
+// import also lists it, or if someone has already acted on the entry.
 
-// importSubjectsEntryID returns the id of the entry that the watched subjects of an import share.
-func importSubjectsEntryID(imported *knownImport) string {
-	return fmt.Sprint("subjects-", imported.From)
+// importSubjectsEntryID returns the id of an import's shared entry.
+func importSubjectsEntryID(imp *knownImport) string {
+	return fmt.Sprint("subjects-", imp.From)
 }
 
-// isSharedByImport reports whether an entry is shared by the watched subjects of an import.
+// isSharedByImport reports whether e is an import's shared entry.
 func isSharedByImport(e *apiv1.InboxEntry) bool {
 	return e.UndoTo > 0 && (e.What == "subject_listed" || e.What == "subject_suspended" || e.What == "subject_cleared")
 }
 
-// importedSubjects are watched subjects that the same import has listed, and no other import.
+// importedSubjects holds the watched subjects that are listed by one import alone.
 type importedSubjects struct {
 	keys       []store.Key
 	newest     *risk.Standing // their newest listing
@@ -34,41 +34,41 @@ type importedSubjects struct {
 	settlement settlement     // the same for their money
 }
 
-// mergeSubjects updates the shared entries of imports that have listed many watched subjects. It returns the subjects
-// of these entries. They need no separate entries.
+// mergeSubjects updates the shared entries of imports that list many watched subjects. It returns
+// the subjects that those entries cover, which need no separate entry.
 func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
 	for key := range changedSubjects {
-		list, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
 		if err != nil {
 			return nil, err
 		}
-		imported, newest, err := k.findOnlyImport(list, now)
+		imp, newest, err := k.findSoleImport(listings, now)
 		if err != nil {
 			return nil, err
 		}
-		if e := k.Get(subjectID(key)); imported == nil || e != nil && isHandled(e) && (e.Acted || e.What != "subject_cleared") {
+		if e := k.Get(subjectEntryID(key)); imp == nil || e != nil && isHandled(e) && (e.Acted || e.What != "subject_cleared") {
 			continue
 		}
-		if byImport[imported] == nil {
-			byImport[imported] = &importedSubjects{newest: newest}
+		if byImport[imp] == nil {
+			byImport[imp] = &importedSubjects{newest: newest}
 		}
-		standings := make([]*risk.Standing, len(list))
-		for n := range list {
-			standings[n] = &list[n]
+		listingPtrs := make([]*risk.Standing, len(listings))
+		for i := range listings {
+			listingPtrs[i] = &listings[i]
 		}
-		byImport[imported].keys, byImport[imported].advice = append(byImport[imported].keys, key), max(byImport[imported].advice, view.Advises(key.Kind, key.Token, standings, now))
-		byImport[imported].settlement = byImport[imported].settlement.or(settlementOf(view, key, list, now))
+		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.Advises(key.Kind, key.Token, listingPtrs, now))
+		byImport[imp].settlement = byImport[imp].settlement.or(settlementOf(view, key, listings, now))
 	}
 	merged, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
-	for imported, subjects := range byImport {
-		if err := k.addSubjects(view, imported, subjects.keys); err != nil {
+	for imp, subjects := range byImport {
+		if err := k.addSubjects(view, imp, subjects.keys); err != nil {
 			return nil, err
 		}
-		if len(imported.subjects) <= maxSeparateEntries && k.Get(importSubjectsEntryID(imported)) == nil {
+		if len(imp.subjects) <= maxSeparateEntries && k.Get(importSubjectsEntryID(imp)) == nil {
 			continue
 		}
-		hasEnded, err := k.hasImportEnded(view, imported)
+		hasEnded, err := k.hasImportEnded(view, imp)
 		if err != nil {
 			return nil, err
 		}
@@ -76,15 +76,15 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 			merged[key] = true
 		}
 		entrySubjects := subjects.keys
-		if k.Get(importSubjectsEntryID(imported)) == nil { // other subjects can have separate entries
-			entrySubjects = slices.Collect(maps.Keys(imported.subjects))
+		if k.Get(importSubjectsEntryID(imp)) == nil { // earlier subjects may still have separate entries
+			entrySubjects = slices.Collect(maps.Keys(imp.subjects))
 		}
 		for _, key := range entrySubjects {
-			if e := k.Get(subjectID(key)); e != nil && (merged[key] || !isHandled(e)) {
+			if e := k.Get(subjectEntryID(key)); e != nil && (merged[key] || !isHandled(e)) {
 				obsoleteEntryIDs = append(obsoleteEntryIDs, e.Id)
 			}
 		}
-		events = append(events, k.importedSubjectsEvent(view, imported, subjects, hasEnded))
+		events = append(events, k.importedSubjectsEvent(view, imp, subjects, hasEnded))
 	}
 	if err := k.putEvents(events...); err != nil || len(obsoleteEntryIDs) == 0 {
 		return merged, err
@@ -92,59 +92,60 @@ func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]r
 	return merged, k.shared.Remove(obsoleteEntryIDs...)
 }
 
-// findOnlyImport returns the import that has made all listings of a subject that are in force or
-// suspended, and the newest of these listings. It returns nil if there is no such listing, or if
-// several imports have made them.
-func (k *Keeper) findOnlyImport(list []risk.Standing, now int64) (imported *knownImport, newest *risk.Standing, err error) {
-	for n := range list {
-		standing := &list[n]
-		if !isCounted(standing, now) {
+// findSoleImport returns the import that created all of a subject's current listings, along with
+// the newest listing. It returns nil if there are no current listings or if they come from several
+// imports.
+func (k *Keeper) findSoleImport(listings []risk.Standing, now int64) (imp *knownImport, newest *risk.Standing, err error) {
+	for i := range listings {
+		standing := &listings[i]
+		if !isShownInInbox(standing, now) {
 			continue
 		}
 		nextImport, err := k.findImport(standing.Listing.ID.Leaf)
-		if err != nil || imported != nil && nextImport != imported {
+		if err != nil || imp != nil && nextImport != imp {
 			return nil, nil, err
 		}
-		if imported = nextImport; newest == nil || laterListing(newest.Listing.ID, standing.Listing.ID) == standing.Listing.ID {
+		if imp = nextImport; newest == nil || laterListing(newest.Listing.ID, standing.Listing.ID) == standing.Listing.ID {
 			newest = standing
 		}
 	}
-	return imported, newest, nil
+	return imp, newest, nil
 }
 
-// isCounted reports whether the inbox must show a listing. It must show suspended listings, and listings in force
-// unless their subject is a victim.
-func isCounted(standing *risk.Standing, now int64) bool {
+// isShownInInbox reports whether a listing is suspended, or is in force against a subject other
+// than a victim.
+func isShownInInbox(standing *risk.Standing, now int64) bool {
 	return standing.ActiveAt(now) && standing.Body.Part != risk.PartVictim || standing.Listing.StateAt(now) == risk.Suspended
 }
 
-// addSubjects adds watched subjects to imported.subjects. After a restart, this field is empty although the
-// import has an entry. addSubjects then first reads the earlier subjects from the import's listings.
-func (k *Keeper) addSubjects(view *check.View, imported *knownImport, keys []store.Key) error {
-	if imported.subjects == nil {
-		imported.subjects = map[store.Key]bool{}
-		if k.Get(importSubjectsEntryID(imported)) != nil {
-			if err := k.readSubjects(view, imported); err != nil {
-				imported.subjects = nil
+// addSubjects adds keys to imp.subjects. If the import has an entry but the set was lost in a
+// restart, addSubjects first rebuilds the set from the import's listings.
+func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Key) error {
+	if imp.subjects == nil {
+		imp.subjects = map[store.Key]bool{}
+		if k.Get(importSubjectsEntryID(imp)) != nil {
+			if err := k.readSubjects(view, imp); err != nil {
+				imp.subjects = nil
 				return err
 			}
 		}
 	}
 	for _, key := range keys {
-		imported.subjects[key] = true
+		imp.subjects[key] = true
 	}
 	return nil
 }
 
-// readSubjects adds the watched subjects of an import to imported.subjects, if their listings have not ended.
-func (k *Keeper) readSubjects(view *check.View, imported *knownImport) error {
+// readSubjects adds to imp.subjects every watched subject whose listing from the import has not
+// ended.
+func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
 	reader := k.state.Reader()
-	for index := imported.From; index < imported.To; index++ {
+	for index := imp.From; index < imp.To; index++ {
 		reports, err := k.readReports(index)
 		if err != nil {
 			return err
 		}
-		if reports == nil || reports.Author != imported.Reporter {
+		if reports == nil || reports.Author != imp.Reporter {
 			continue
 		}
 		for _, id := range reports.ReportedListings {
@@ -158,7 +159,7 @@ func (k *Keeper) readSubjects(view *check.View, imported *knownImport) error {
 			key := store.Key{Kind: standing.Listing.Item.Kind, Token: standing.Body.Token}
 			k.mu.Lock()
 			if _, isWatched := k.watched[key]; isWatched {
-				imported.subjects[key] = true
+				imp.subjects[key] = true
 			}
 			k.mu.Unlock()
 		}
@@ -166,9 +167,9 @@ func (k *Keeper) readSubjects(view *check.View, imported *knownImport) error {
 	return nil
 }
 
-// importedSubjectsEvent returns the change to the entry that the watched subjects of an import share. hasEnded is true
-// if none of the import's listings is in force.
-func (k *Keeper) importedSubjectsEvent(view *check.View, imported *knownImport, subjects *importedSubjects, hasEnded bool) event {
+// importedSubjectsEvent returns an event that updates an import's shared entry. hasEnded is true if
+// none of the import's listings is in force.
+func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subjects *importedSubjects, hasEnded bool) event {
 	entryKind, reporter, kind := "subject_listed", subjects.newest.Listing.Reporter, subjects.keys[0].Kind.String()
 	if hasEnded {
 		entryKind, subjects.advice = "subject_suspended", 0
@@ -176,11 +177,11 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imported *knownImport, 
 	if slices.ContainsFunc(subjects.keys, func(key store.Key) bool { return key.Kind != subjects.keys[0].Kind }) {
 		kind = "" // the subjects are of several kinds
 	}
-	from, to, count := imported.From, imported.To, uint32(len(imported.subjects))
-	return ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imported), func(e *apiv1.InboxEntry) bool {
-		advised, _ := risk.ParseAdvice(e.Advice)
+	from, to, count := imp.From, imp.To, uint32(len(imp.subjects))
+	return ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imp), func(e *apiv1.InboxEntry) bool {
+		previousAdvice, _ := risk.ParseAdvice(e.Advice)
 		hasMoreSubjects := count > e.Count && e.State != Taken
-		mustAct := e.What != entryKind || hasMoreSubjects || subjects.advice > advised
+		mustAct := e.What != entryKind || hasMoreSubjects || subjects.advice > previousAdvice
 		if e.What != "" && e.Kind != kind {
 			kind = ""
 		}
@@ -188,7 +189,7 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imported *knownImport, 
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
 		money := settlement{}
 		if subjects.advice != 0 {
-			e.Advice, money = max(advised, subjects.advice).String(), settlementIn(e).or(subjects.settlement)
+			e.Advice, money = max(previousAdvice, subjects.advice).String(), settlementIn(e).or(subjects.settlement)
 		}
 		mustAct = money.writeTo(e) || mustAct
 		if e.Reporter = reporter.String(); reporter == k.reporterID() {
@@ -199,7 +200,8 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imported *knownImport, 
 	})
 }
 
-// clearImportEntries changes the shared entries of imports if no watched subject is listed by the import any more.
+// clearImportEntries marks a shared entry as cleared once its import no longer lists any watched
+// subject.
 func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 	entries, _ := k.After(0, Most, nil)
 	var events []event
@@ -207,14 +209,14 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 		if !isSharedByImport(entry) || entry.What == "subject_cleared" {
 			continue
 		}
-		imported, err := k.findImport(entry.UndoFrom)
+		imp, err := k.findImport(entry.UndoFrom)
 		if err == nil {
-			err = k.addSubjects(view, imported, nil)
+			err = k.addSubjects(view, imp, nil)
 		}
 		if err != nil {
 			return err
 		}
-		if isListed, err := k.isStillListed(view, imported, now); err != nil || isListed {
+		if isListed, err := k.isStillListed(view, imp, now); err != nil || isListed {
 			if err != nil {
 				return err
 			}
@@ -222,7 +224,7 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 		}
 		var undone *undoneReport
 		for id, report := range k.undoneReports {
-			if k.imports[id.Leaf] == imported {
+			if k.imports[id.Leaf] == imp {
 				undone = &report
 			}
 		}
@@ -240,19 +242,20 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 
 // isStillListed reports whether any watched subject has a listing from this import that is in force
 // or suspended.
-func (k *Keeper) isStillListed(view *check.View, imported *knownImport, now int64) (bool, error) {
+func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (bool, error) {
 	reader := k.state.Reader()
-	// The subjects may not be watched any more, or their listings may have ended while this node was down.
-	if len(imported.subjects) == 0 {
-		return k.hasOpenListings(view, imported)
+	// The set is empty if the subjects are no longer watched, or if their listings ended while this
+	// node was down.
+	if len(imp.subjects) == 0 {
+		return k.hasOpenListings(view, imp)
 	}
-	for key := range imported.subjects {
-		list, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+	for key := range imp.subjects {
+		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
 		if err != nil {
 			return false, err
 		}
-		for n := range list {
-			if isCounted(&list[n], now) && k.imports[list[n].Listing.ID.Leaf] == imported {
+		for i := range listings {
+			if isShownInInbox(&listings[i], now) && k.imports[listings[i].Listing.ID.Leaf] == imp {
 				return true, nil
 			}
 		}
@@ -260,13 +263,13 @@ func (k *Keeper) isStillListed(view *check.View, imported *knownImport, now int6
 	return false, nil
 }
 
-// hasOpenListings reports whether an import has listings in force or suspended listings. It also returns
-// true if this node does not have the import's commands.
-func (k *Keeper) hasOpenListings(view *check.View, imported *knownImport) (bool, error) {
-	if hasEnded, err := k.hasImportEnded(view, imported); err != nil || !hasEnded {
+// hasOpenListings reports whether any listing of an import is in force or suspended. It also
+// returns true if this node lacks the import's commands.
+func (k *Keeper) hasOpenListings(view *check.View, imp *knownImport) (bool, error) {
+	if hasEnded, err := k.hasImportEnded(view, imp); err != nil || !hasEnded {
 		return true, err
 	}
-	reports, err := k.readReports(imported.From)
+	reports, err := k.readReports(imp.From)
 	if err != nil || reports == nil || len(reports.ReportedListings) == 0 {
 		return true, err
 	}

@@ -10,25 +10,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// addStoppedPayments adds an entry about another matter, which many entries of an import could hide.
+// addStoppedPayments adds an unrelated entry that a large import must not bury.
 func (inbox *testInbox) addStoppedPayments() {
 	inbox.t.Helper()
 	requireNoError(inbox.t, inbox.Put("stopped", func(e *apiv1.InboxEntry) bool { e.What = "payments_stopped"; return true }))
 }
 
-// openEntries returns the fields What, State, Reason and Count of all open entries, ordered by cursor.
-func (inbox *testInbox) openEntries() (list []string) {
+// openEntries formats What, State, Reason and Count of each open entry, in cursor order.
+func (inbox *testInbox) openEntries() (summaries []string) {
 	entries, _ := inbox.After(0, Most, []string{New, Taken})
 	for _, e := range entries {
-		list = append(list, fmt.Sprint(inbox.entryState(e.Id), " ", e.Count))
+		summaries = append(summaries, fmt.Sprint(inbox.entryState(e.Id), " ", e.Count))
 	}
-	return list
+	return summaries
 }
 
-func (inbox *testInbox) wantOpenEntries(when string, want ...string) {
+func (inbox *testInbox) wantOpenEntries(step string, want ...string) {
 	inbox.t.Helper()
 	if got := inbox.openEntries(); fmt.Sprint(got) != fmt.Sprint(want) {
-		inbox.t.Errorf("%s: %d entries are open: %q, want %q", when, len(got), got[:min(len(got), 5)], want)
+		inbox.t.Errorf("%s: %d entries are open: %q, want %q", step, len(got), got[:min(len(got), 5)], want)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestImportEntryFollowsItsListings(t *testing.T) {
 	inbox.wantOpenEntries("after all listings have expired", "subject_cleared new 30")
 }
 
-// After a restart, a node knows no imports, and must count the subjects of the shared entry again.
+// A restart clears the import cache, so the node must recount the subjects of the shared entry.
 func TestImportEntrySurvivesRestart(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(60)

@@ -10,44 +10,43 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// The inbox also has entries for payments that passed a check before their payee was listed.
-// Usually each payee has one entry for such payments. But if one import lists very many payees,
-// thousands of entries would hide all others. So the payments to these payees share one entry.
+// A passed payment is a payment that passed a check before its payee was listed. Normally each
+// payee has one inbox entry for these payments. If one import lists many payees, their payments
+// share an entry instead, so that they do not flood the inbox.
 
-// passedPayment is a payment that passed before its payee was listed.
 type passedPayment struct {
 	*store.Alert
 	reporter   string
-	reportedAt int64 // the time when the payee was listed; zero if its command lists few subjects
+	reportedAt int64 // when the payee was listed; zero unless listed in bulk
 	epoch      risk.Epoch
-	token      risk.Token // of the payee; zero if the listing is not known any more
+	token      risk.Token // the payee's token; zero if the listing is gone
 }
 
 func (p passedPayment) payee() store.Key { return store.Key{Kind: p.Kind, Token: p.token} }
 
-func isAboutPassedPayment(a *store.Alert) bool {
-	return a.What != store.Lifted && a.What != store.PaymentCanGoOn
+func isAboutPassedPayment(alert *store.Alert) bool {
+	return alert.What != store.Lifted && alert.What != store.PaymentCanGoOn
 }
 
-// importPaymentsEntryID returns the id of the entry that the payments to the payees of an import share. The import has
-// no id, so all payees that a reporter has listed in the same hour count as one import.
-func importPaymentsEntryID(reporter string, reported int64) string {
-	return "payments-" + reporter + "-" + time.UnixMilli(reported).UTC().Format("2006-01-02T15")
+// importPaymentsEntryID returns the id of an import's shared entry. Imports have no id, so all
+// payees listed by one reporter in the same hour count as one import.
+func importPaymentsEntryID(reporter string, reportedAt int64) string {
+	return "payments-" + reporter + "-" + time.UnixMilli(reportedAt).UTC().Format("2006-01-02T15")
 }
 
-// readAlerts reads the alerts after a cursor, and changes the inbox because of them. It returns the cursor of the last
-// alert that it has read.
+// readAlerts processes the alerts after a cursor and returns the cursor of the last alert
+// processed.
 func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 	for {
-		list, _, err := k.alerts.Alerts(after, alertsPerRead)
-		if err != nil || len(list) == 0 {
+		alerts, _, err := k.alerts.Alerts(after, alertsPerRead)
+		if err != nil || len(alerts) == 0 {
 			return after, err
 		}
-		payments, err := k.passedPayments(list)
+		payments, err := k.passedPayments(alerts)
 		if err != nil {
 			return after, err
 		}
-		if err := k.indexAlerts(list); err != nil {
+		if err := k.indexAlerts(alerts); err != nil {
 			return after, err
 		}
 		payees, err := k.findPayeeEntries(payments)
@@ -55,7 +54,7 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 			return after, err
 		}
 		events, mergedIDs := k.passedPaymentEvents(payments, payees)
-		events = append(events, releasedEvents(list)...)
+		events = append(events, releasedEvents(alerts)...)
 		if err := k.putEvents(events...); err != nil {
 			return after, err
 		}
@@ -64,40 +63,40 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 				return after, err
 			}
 		}
-		after = list[len(list)-1].Cursor
+		after = alerts[len(alerts)-1].Cursor
 		if err := k.See(0, after); err != nil { // so that no payment is counted twice
 			return after, err
 		}
 	}
 }
 
-// passedPayments returns the payments of the alerts, except for payments that can go on, and payments to subjects whose
-// listing was undone.
-func (k *Keeper) passedPayments(list []store.Alert) (payments []passedPayment, err error) {
-	view, reader, hasListedMany := k.checker.Load(), k.state.Reader(), map[uint64]bool{}
-	for i := range list {
-		a := &list[i]
-		if !isAboutPassedPayment(a) {
+// passedPayments extracts the passed payments from alerts. It skips payments whose listing was
+// undone.
+func (k *Keeper) passedPayments(alerts []store.Alert) (payments []passedPayment, err error) {
+	view, reader, isBulk := k.checker.Load(), k.state.Reader(), map[uint64]bool{}
+	for i := range alerts {
+		alert := &alerts[i]
+		if !isAboutPassedPayment(alert) {
 			continue
 		}
-		standing, err := reader.ByID(view.Version, a.Listing)
+		standing, err := reader.ByID(view.Version, alert.Listing)
 		if err != nil {
 			return nil, err
 		}
 		if standing == nil {
-			payments = append(payments, passedPayment{Alert: a})
+			payments = append(payments, passedPayment{Alert: alert})
 			continue
 		}
 		if standing.Listing.State == risk.Undone {
 			continue
 		}
-		p := passedPayment{Alert: a, reporter: standing.Listing.Reporter.String(), epoch: standing.Body.Epoch, token: standing.Body.Token}
-		if _, isKnown := hasListedMany[a.Listing.Leaf]; !isKnown {
-			if hasListedMany[a.Listing.Leaf], err = k.hasListedMany(a.Listing.Leaf); err != nil {
+		p := passedPayment{Alert: alert, reporter: standing.Listing.Reporter.String(), epoch: standing.Body.Epoch, token: standing.Body.Token}
+		if _, ok := isBulk[alert.Listing.Leaf]; !ok {
+			if isBulk[alert.Listing.Leaf], err = k.isBulkCommand(alert.Listing.Leaf); err != nil {
 				return nil, err
 			}
 		}
-		if hasListedMany[a.Listing.Leaf] {
+		if isBulk[alert.Listing.Leaf] {
 			p.reportedAt = standing.Listing.ReportedAt
 		}
 		payments = append(payments, p)
@@ -105,18 +104,18 @@ func (k *Keeper) passedPayments(list []store.Alert) (payments []passedPayment, e
 	return payments, nil
 }
 
-// hasListedMany reports whether a command has more than maxSeparateEntries items, so that it probably belongs to an
-// import.
-func (k *Keeper) hasListedMany(index uint64) (bool, error) {
+// isBulkCommand reports whether a command has more than maxSeparateEntries items and so probably
+// belongs to an import.
+func (k *Keeper) isBulkCommand(index uint64) (bool, error) {
 	leaf, _, err := importrun.Read(k.state, index)
 	return leaf != nil && len(leaf.Outcomes) > maxSeparateEntries, err
 }
 
-// passedPaymentEvents returns the changes that the payments make to the inbox. mergedIDs has the ids of entries that
-// the caller must remove, because their payments are now in the shared entry of an import. payees has the entries
-// that the payees have already; passedPaymentEvents adds the new ones.
+// passedPaymentEvents returns the inbox events for payments, and adds any new payee entries to the
+// payees map. The caller must remove the entries in mergedIDs, because their payments have moved to
+// an import's shared entry.
 func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.Key]*payeeEntry) (events []event, mergedIDs []string) {
-	listings, separateEntries := map[string]map[string]bool{}, map[string][]*apiv1.InboxEntry{} // both by the id of the import's entry
+	listings, separateEntries := map[string]map[string]bool{}, map[string][]*apiv1.InboxEntry{} // both keyed by the shared entry's id
 	for _, p := range payments {
 		if p.reportedAt != 0 {
 			id := importPaymentsEntryID(p.reporter, p.reportedAt)
@@ -154,8 +153,8 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 	return events, mergedIDs
 }
 
-// payeeEvent returns the change that a payment makes to the entry of its payee. If the payee has no entry yet, the new
-// entry gets the id newID.
+// payeeEvent returns an event that adds a payment to its payee's entry. If the payee has no entry
+// yet, one is created with newID.
 func (k *Keeper) payeeEvent(p passedPayment, newID string, payees map[store.Key]*payeeEntry) event {
 	if p.token == (risk.Token{}) {
 		return p.newEvent(newID, 1, false)
@@ -166,7 +165,7 @@ func (k *Keeper) payeeEvent(p passedPayment, newID string, payees map[store.Key]
 		payees[p.payee()] = entry
 	}
 	payments := uint32(1)
-	if k.knownAlerts.hasEarlierAlert(p.Alert, entry.listings) {
+	if k.seenAlerts.hasEarlierAlert(p.Alert, entry.listings) {
 		payments = 0
 	}
 	if !slices.Contains(entry.listings, p.Listing.String()) {
@@ -175,8 +174,9 @@ func (k *Keeper) payeeEvent(p passedPayment, newID string, payees map[store.Key]
 	return p.newEvent(entry.id, payments, false)
 }
 
-// removePayeeEntry removes an entry from payees, because it is merged into the entry of an import. If the entry has
-// several listings, it must not be merged; removePayeeEntry then keeps it and returns false.
+// removePayeeEntry removes an entry from payees so that it can be merged into a shared entry. If
+// the entry covers several listings, it cannot be merged, and removePayeeEntry keeps it and returns
+// false.
 func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 	for payee, entry := range payees {
 		if entry.id == id {
@@ -192,14 +192,14 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 // isHandled reports whether somebody has taken or closed an entry, or has acted because of it.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != New }
 
-// newEvent returns an event that adds payments to an entry. inImportEntry is true for the shared entry of an import,
-// and false for the entry of a payee. payments is zero if the entry has counted the payment already.
+// newEvent returns an event that adds payments to an entry. The count is zero if the entry already
+// includes this payment. inImportEntry distinguishes an import's shared entry from a payee's entry.
 func (p passedPayment) newEvent(id string, payments uint32, inImportEntry bool) event {
 	return event{id: id, payments: payments, change: func(e *apiv1.InboxEntry) bool {
 		if e.State == Done && payments > 0 {
 			e.Payments = 0
 		}
-		if e.What == "payments_cleared" { // payees whose listing was undone are listed again
+		if e.What == "payments_cleared" { // the payee was listed again after an undo
 			e.Payments, e.UndoFrom, e.UndoTo, e.Listings, e.Acted = 0, 0, 0, nil, e.Acted && e.State == New
 		}
 		clearUndone(e)

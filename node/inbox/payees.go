@@ -11,21 +11,22 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If several institutions list a payee, each listing has an alert for each earlier payment to the payee. The inbox has
-// only one entry for the payee, under the id of the first listing, and counts each payment once.
+// If several institutions list a payee, every earlier payment to the payee raises one alert per
+// listing. The inbox still keeps a single entry for the payee, keyed by the first listing, and
+// counts each payment once.
 
 // payeeEntry is the entry for the payments to one payee.
 type payeeEntry struct {
 	id       string
-	listings []string // the listings whose alerts the entry has
+	listings []string // listings whose alerts the entry includes
 }
 
-// findPayeeEntries returns the entries of the payees of these payments. It leaves out an entry if all of its listings
-// have ended, because a new listing is then another matter.
+// findPayeeEntries returns the existing entries for the payees of payments. It omits entries whose
+// listings have all ended, because a new listing should then start a new entry.
 func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*payeeEntry, error) {
-	isPayee, found := map[store.Key]bool{}, map[store.Key]*payeeEntry{}
+	isPayee, entriesByPayee := map[store.Key]bool{}, map[store.Key]*payeeEntry{}
 	if len(payments) == 0 {
-		return found, nil
+		return entriesByPayee, nil
 	}
 	for _, p := range payments {
 		isPayee[p.payee()] = true
@@ -45,10 +46,10 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 			return nil, err
 		}
 		if len(current) > 0 {
-			found[payee] = &payeeEntry{e.Id, slices.Clone(e.Listings)}
+			entriesByPayee[payee] = &payeeEntry{e.Id, slices.Clone(e.Listings)}
 		}
 	}
-	return found, nil
+	return entriesByPayee, nil
 }
 
 // currentListings returns the listings with these ids that have not ended.
@@ -70,7 +71,7 @@ func (k *Keeper) currentListings(view *check.View, ids []string) (current []*ris
 	return current, nil
 }
 
-// paymentEntriesByListing returns the ids of the entries of payees, by each listing of an entry.
+// paymentEntriesByListing maps each listing id to the id of the payee entry that includes it.
 func (k *Keeper) paymentEntriesByListing() map[string]string {
 	ids := map[string]string{}
 	entries, _ := k.After(0, Most, nil)
@@ -82,11 +83,11 @@ func (k *Keeper) paymentEntriesByListing() map[string]string {
 	return ids
 }
 
-// undonePaymentsEvent returns the change to the entry of a payee after one of its listings was undone. The entry goes
-// on if the payee has other listings.
+// undonePaymentsEvent returns an event that updates a payee's entry after one of its listings was
+// undone. The entry is cleared only if no other listing remains.
 func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, listing risk.ListingID, undone undoneReport, sizes ledgerSizes) (event, error) {
-	others, err := k.currentListings(view, slices.DeleteFunc(slices.Clone(entry.Listings), func(id string) bool { return id == listing.String() }))
-	if err != nil || len(others) == 0 {
+	otherListings, err := k.currentListings(view, slices.DeleteFunc(slices.Clone(entry.Listings), func(id string) bool { return id == listing.String() }))
+	if err != nil || len(otherListings) == 0 {
 		return sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if e.What == "payments_cleared" {
 				return false
@@ -96,26 +97,26 @@ func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, 
 			return closeUnlessActed(e, undone.hasMeasure())
 		}), err
 	}
-	gravest := slices.MinFunc(others, func(a, b *risk.Standing) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
-	advice := view.Advises(gravest.Listing.Item.Kind, gravest.Body.Token, others, max(k.Now().UnixMilli(), view.Time))
+	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.Standing) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
+	advice := view.Advises(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
 	return sizes.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 		if !slices.Contains(e.Listings, listing.String()) { // the undo was repeated
 			return false
 		}
 		e.Listings = slices.DeleteFunc(e.Listings, func(id string) bool { return id == listing.String() })
-		e.Listing, e.Code, e.Advice = gravest.Listing.ID.String(), uint32(gravest.Listing.Item.Code), advice.String()
+		e.Listing, e.Code, e.Advice = mostSevere.Listing.ID.String(), uint32(mostSevere.Listing.Item.Code), advice.String()
 		return changeAfterUndo(e, undone, false)
 	}), nil
 }
 
-// maxKnownAlerts is the size at which alertIndex is read again, so that it forgets deleted alerts. It is twice the
-// number of alerts that a node keeps.
-const maxKnownAlerts = 200_000
+// maxIndexedAlerts is the size at which alertIndex is rebuilt to drop deleted alerts. It is twice
+// the number of alerts that a node retains.
+const maxIndexedAlerts = 200_000
 
-// alertIndex finds out whether a payment had an earlier alert.
+// alertIndex detects repeated alerts for the same payment.
 type alertIndex struct {
 	seed        maphash.Seed
-	firstCursor map[uint64]uint64 // by the hash of a payment and a listing; nil until the alerts are read
+	firstCursor map[uint64]uint64 // keyed by hash of payment and listing; nil until loaded
 }
 
 func (index *alertIndex) hash(a *store.Alert, listing string) uint64 {
@@ -125,31 +126,32 @@ func (index *alertIndex) hash(a *store.Alert, listing string) uint64 {
 	}{listing, a.Transaction, a.CheckedAt, a.Amount})
 }
 
-func (index *alertIndex) add(list []store.Alert) {
-	for i := range list {
-		if a := &list[i]; isAboutPassedPayment(a) {
+func (index *alertIndex) add(alerts []store.Alert) {
+	for i := range alerts {
+		if a := &alerts[i]; isAboutPassedPayment(a) {
 			hash := index.hash(a, a.Listing.String())
 			index.firstCursor[hash] = cmp.Or(index.firstCursor[hash], a.Cursor)
 		}
 	}
 }
 
-// hasEarlierAlert reports whether the payment of an alert had an earlier alert because of one of the listings.
+// hasEarlierAlert reports whether any of the listings raised an earlier alert for the same payment.
 func (index *alertIndex) hasEarlierAlert(a *store.Alert, listings []string) bool {
 	return slices.ContainsFunc(listings, func(listing string) bool {
 		if listing == a.Listing.String() && a.What != store.Risen && a.Transaction == "" {
-			return false // without a number, it may be another payment of the same time and amount
+			return false // without an id, this could be a different payment
 		}
-		first := index.firstCursor[index.hash(a, listing)]
-		return first != 0 && first < a.Cursor
+		earliestCursor := index.firstCursor[index.hash(a, listing)]
+		return earliestCursor != 0 && earliestCursor < a.Cursor
 	})
 }
 
-// indexAlerts adds new alerts to k.knownAlerts. At the first call, it also adds all earlier alerts of this node.
-func (k *Keeper) indexAlerts(list []store.Alert) error {
-	if known := k.knownAlerts.firstCursor; known == nil || len(known) > maxKnownAlerts {
+// indexAlerts adds alerts to k.seenAlerts. On the first call, or if the index is too large, it
+// first rebuilds the index from this node's stored alerts.
+func (k *Keeper) indexAlerts(alerts []store.Alert) error {
+	if cursors := k.seenAlerts.firstCursor; cursors == nil || len(cursors) > maxIndexedAlerts {
 		index := alertIndex{maphash.MakeSeed(), map[uint64]uint64{}}
-		for after := uint64(0); after < list[0].Cursor; {
+		for after := uint64(0); after < alerts[0].Cursor; {
 			earlier, _, err := k.alerts.Alerts(after, alertsPerRead)
 			if err != nil {
 				return err
@@ -160,8 +162,8 @@ func (k *Keeper) indexAlerts(list []store.Alert) error {
 			index.add(earlier)
 			after = earlier[len(earlier)-1].Cursor
 		}
-		k.knownAlerts = index
+		k.seenAlerts = index
 	}
-	k.knownAlerts.add(list)
+	k.seenAlerts.add(alerts)
 	return nil
 }

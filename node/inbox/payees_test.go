@@ -10,16 +10,16 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// alertPayments adds an alert about a listing for each payment, and fills the inbox.
-func (inbox *testInbox) alertPayments(what store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
+// alertPayments adds one alert per payment and fills the inbox.
+func (inbox *testInbox) alertPayments(change store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
 	inbox.t.Helper()
 	for _, payment := range payments {
-		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: what, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
+		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: change, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
 	}
 	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
 }
 
-// onlyPaymentsEntry returns the entry about payments, of which there must be exactly one.
+// onlyPaymentsEntry returns the payments entry. It fails the test unless there is exactly one.
 func (inbox *testInbox) onlyPaymentsEntry() *apiv1.InboxEntry {
 	inbox.t.Helper()
 	entries, _ := inbox.After(0, Most, nil)
@@ -47,7 +47,7 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 			_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Done, "Li", "")
 			requireNoError(t, err)
 			if hasRestarted {
-				inbox.knownAlerts = alertIndex{}
+				inbox.seenAlerts = alertIndex{}
 			}
 			second := inbox.Report(inbox.Hub, 2, phoneToken(0))
 			inbox.alertPayments(store.Risen, first, risk.HoldFunds, "T-1", "T-2")
@@ -68,19 +68,19 @@ func TestEntryOfPayeeEndsWithItsLastListing(t *testing.T) {
 			inbox.alertPayments(store.Listed, first, risk.Deny, "T-1")
 			inbox.alertPayments(store.Listed, second, risk.StepUp, "T-1")
 			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
-			afterFirst, afterSecond := "payments_passed new", "payments_cleared done undone"
+			wantAfterFirstUndo, wantAfterSecondUndo := "payments_passed new", "payments_cleared done undone"
 			if isTaken {
 				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, Taken, "Li", "")
 				requireNoError(t, err)
-				afterFirst, afterSecond = "payments_passed new undone", "payments_cleared new undone"
+				wantAfterFirstUndo, wantAfterSecondUndo = "payments_passed new undone", "payments_cleared new undone"
 			}
 			for range 2 { // a repeated undo changes nothing
 				inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, first)
-				inbox.wantPaymentsEntry(afterFirst + ", 1 payments, 4.0 of [4.0]")
+				inbox.wantPaymentsEntry(wantAfterFirstUndo + ", 1 payments, 4.0 of [4.0]")
 			}
 			inbox.Apply(inbox.Hub, &risk.Undo{Reporter: inbox.Hub.ID, From: second.Leaf, To: second.Leaf + 1, Listings: []risk.ListingID{second}}, nil, nil)
 			requireNoError(t, inbox.fill(t.Context()))
-			inbox.wantPaymentsEntry(afterSecond + ", 1 payments, 4.0 of [4.0]")
+			inbox.wantPaymentsEntry(wantAfterSecondUndo + ", 1 payments, 4.0 of [4.0]")
 		})
 	}
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// keptEntry is an entry as the inbox has it in memory.
-type keptEntry struct {
-	entry      *apiv1.InboxEntry // never changed, only replaced
-	ledgerSize uint64            // size of the ledger from which the entry follows
-	// earlierPayments is the number of payments that were found before entry.Payments last began again at zero.
+// storedEntry is the in-memory form of an inbox entry.
+type storedEntry struct {
+	entry      *apiv1.InboxEntry // immutable; replaced on change
+	ledgerSize uint64            // ledger position that the entry reflects
+	// earlierPayments is the total payment count at the time entry.Payments was last reset to zero.
 	earlierPayments uint32
 	expiresAt       int64
 }
 
-// Each node stores the number of payments that it has found for an entry in a separate record. The id of this record is
-// the id of the entry, nodeSeparator and the id of the node.
+// Each node keeps its payment count for an entry in a separate record. The record's id joins the
+// entry id and the node id with nodeSeparator.
 const nodeSeparator = "@"
 
-// countRecord returns the record with the number of payments that this node has found for the entry with this id.
+// countRecord returns the record that holds this node's payment count for an entry.
 func (b *Box) countRecord(id string, payments uint32, endsAt int64) shared.Record {
 	return shared.Record{ID: id + nodeSeparator + b.node, Value: encode(&apiv1.InboxRecord{Payments: payments}), EndsAt: endsAt}
 }
@@ -32,7 +32,7 @@ func (b *Box) countRecord(id string, payments uint32, endsAt int64) shared.Recor
 func (b *Box) applyRecord(r *shared.Record) {
 	content := &apiv1.InboxRecord{}
 	if err := content.UnmarshalVT([]byte(r.Value)); err != nil {
-		return // a newer version has written the record
+		return // written by a newer version
 	}
 	id, node, isCount := strings.Cut(r.ID, nodeSeparator)
 	if isCount && content.Entry == nil && !r.IsRemoved {
@@ -40,8 +40,8 @@ func (b *Box) applyRecord(r *shared.Record) {
 			b.paymentsByNode[id] = map[string]uint32{}
 		}
 		b.paymentsByNode[id][node] = content.Payments
-		if kept := b.entries[id]; kept != nil {
-			b.replaceEntry(*kept, r.Cursor)
+		if stored := b.entries[id]; stored != nil {
+			b.replaceEntry(*stored, r.Cursor)
 		}
 		return
 	}
@@ -49,18 +49,18 @@ func (b *Box) applyRecord(r *shared.Record) {
 		delete(b.entries, r.ID)
 		return
 	}
-	b.replaceEntry(keptEntry{content.Entry, content.Size, content.Payments, r.EndsAt}, r.Cursor)
+	b.replaceEntry(storedEntry{content.Entry, content.Size, content.Payments, r.EndsAt}, r.Cursor)
 }
 
-// replaceEntry replaces an entry, and adds up the payments that all nodes have found for it.
-func (b *Box) replaceEntry(kept keptEntry, cursor uint64) {
-	kept.entry = proto.CloneOf(kept.entry)
-	found := b.countPayments(kept.entry.Id) // the counts of other nodes can be missing
-	kept.entry.Cursor, kept.entry.Payments = max(kept.entry.Cursor, cursor), found-min(found, kept.earlierPayments)
-	b.entries[kept.entry.Id] = &kept
+// replaceEntry stores an entry and recomputes its payment count across all nodes.
+func (b *Box) replaceEntry(stored storedEntry, cursor uint64) {
+	stored.entry = proto.CloneOf(stored.entry)
+	total := b.countPayments(stored.entry.Id) // may lack the counts of other nodes
+	stored.entry.Cursor, stored.entry.Payments = max(stored.entry.Cursor, cursor), total-min(total, stored.earlierPayments)
+	b.entries[stored.entry.Id] = &stored
 }
 
-// countPayments returns the number of payments that all nodes have found for an entry.
+// countPayments returns an entry's payment count, summed over all nodes.
 func (b *Box) countPayments(id string) (sum uint32) {
 	for _, n := range b.paymentsByNode[id] {
 		sum += n
@@ -68,19 +68,19 @@ func (b *Box) countPayments(id string) (sum uint32) {
 	return sum
 }
 
-func (b *Box) entryRecord(kept *keptEntry) shared.Record {
-	return shared.Record{ID: kept.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: kept.entry, Size: kept.ledgerSize, Payments: kept.earlierPayments}), EndsAt: b.now().UnixMilli() + retentionOf(kept.entry)}
+func (b *Box) entryRecord(stored *storedEntry) shared.Record {
+	return shared.Record{ID: stored.entry.Id, Value: encode(&apiv1.InboxRecord{Entry: stored.entry, Size: stored.ledgerSize, Payments: stored.earlierPayments}), EndsAt: b.now().UnixMilli() + retentionMillis(stored.entry)}
 }
 
-func retentionOf(e *apiv1.InboxEntry) int64 {
+func retentionMillis(e *apiv1.InboxEntry) int64 {
 	if e.State == Done {
 		return KeepDone.Milliseconds()
 	}
 	return Keep.Milliseconds()
 }
 
-// readFile reads the positions up to which this node has read the ledger and the alerts. It also
-// returns the entries that an older version has stored in the file.
+// readFile loads this node's read positions in the ledger and in the alerts. It also returns any
+// entries that an older version stored in the file.
 func (b *Box) readFile() (records []shared.Record, err error) {
 	entries := map[string]*apiv1.InboxEntry{}
 	if _, err = recordfile.Read(b.path, func(data []byte) error {
@@ -98,7 +98,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 		return nil, err
 	}
 	for id, e := range entries {
-		r := shared.Record{ID: id, Cursor: e.Cursor, EndsAt: e.AtMs + retentionOf(e)}
+		r := shared.Record{ID: id, Cursor: e.Cursor, EndsAt: e.AtMs + retentionMillis(e)}
 		if r.EndsAt <= b.now().UnixMilli() {
 			continue
 		}
@@ -118,7 +118,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 	return records, nil
 }
 
-// writeFile replaces the file with a new one.
+// writeFile rewrites the file with only the current read positions.
 func (b *Box) writeFile() error {
 	newFile, err := recordfile.Create(b.path, func(yield func([]byte) bool) {
 		yield([]byte(encode(&apiv1.InboxRecord{Size: b.ledgerSize, Alert: b.alertCursor})))
@@ -139,7 +139,7 @@ func encode(r *apiv1.InboxRecord) string {
 	}
 	data, err := r.MarshalVT()
 	if err != nil {
-		panic(err) // cannot happen with texts and numbers
+		panic(err) // cannot happen for strings and numbers
 	}
 	return string(data)
 }

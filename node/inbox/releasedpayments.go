@@ -5,19 +5,19 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// releasedEvents returns the changes to the inbox for stopped payments that can go on after a change of rules. All
-// payments that can go on because of the same change share one entry, even if different nodes have found them.
-func releasedEvents(list []store.Alert) (events []event) {
-	for i := range list {
-		a := &list[i]
-		if a.What != store.PaymentCanGoOn {
+// releasedEvents returns inbox events for stopped payments that may proceed after a rule change.
+// All payments released by one change share an entry, even if different nodes found them.
+func releasedEvents(alerts []store.Alert) (events []event) {
+	for i := range alerts {
+		alert := &alerts[i]
+		if alert.What != store.PaymentCanGoOn {
 			continue
 		}
-		events = append(events, event{id: "payments-" + a.RulesChange, payments: 1, change: func(e *apiv1.InboxEntry) bool {
+		events = append(events, event{id: "payments-" + alert.RulesChange, payments: 1, change: func(e *apiv1.InboxEntry) bool {
 			if e.State == Done {
 				e.Payments = 0
 			}
-			e.What, e.Reason, e.RulesVersion, e.TransactionId = "payments_can_go_on", string(a.Cause), a.RulesVersion, a.Transaction
+			e.What, e.Reason, e.RulesVersion, e.TransactionId = "payments_can_go_on", string(alert.Cause), alert.RulesVersion, alert.Transaction
 			e.Payments++
 			return true
 		}})

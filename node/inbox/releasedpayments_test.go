@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If a rule is turned off, thousands of payments that it had stopped can go on. They share one entry. Payments that can
-// go on because of another change of rules have another entry.
+// Turning a rule off can release thousands of stopped payments. There must be one entry per rule
+// change.
 func TestReleasedPaymentsShareEntryPerRuleChange(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	addAlerts := func(change, cause string, payments int) {
@@ -21,17 +21,17 @@ func TestReleasedPaymentsShareEntryPerRuleChange(t *testing.T) {
 	addAlerts("rules-7-ab", "rule_off", 30)
 	addAlerts("rules-7-ab", "rule_off", 1)
 	addAlerts("rules-8-cd", "rules_replaced", 2)
-	open, _ := inbox.After(0, Most, []string{New})
-	if len(open) != 2 || open[0].Payments != 31 || open[1].Payments != 2 || open[0].RulesVersion != 7 {
-		t.Fatalf("the inbox has %v", open)
+	openEntries, _ := inbox.After(0, Most, []string{New})
+	if len(openEntries) != 2 || openEntries[0].Payments != 31 || openEntries[1].Payments != 2 || openEntries[0].RulesVersion != 7 {
+		t.Fatalf("the inbox has %v", openEntries)
 	}
-	if got := inbox.entryState(open[0].Id) + ", " + inbox.entryState(open[1].Id); got != "payments_can_go_on new rule_off, payments_can_go_on new rules_replaced" {
+	if got := inbox.entryState(openEntries[0].Id) + ", " + inbox.entryState(openEntries[1].Id); got != "payments_can_go_on new rule_off, payments_can_go_on new rules_replaced" {
 		t.Error(got)
 	}
-	_, err := inbox.Handle(open[0].Id, Done, "Li", "")
+	_, err := inbox.Handle(openEntries[0].Id, Done, "Li", "")
 	requireNoError(t, err)
 	addAlerts("rules-7-ab", "rule_off", 3)
-	if e := inbox.Get(open[0].Id); e.State != New || e.Payments != 3 {
-		t.Errorf("a closed entry that gets 3 more payments: %v", e)
+	if e := inbox.Get(openEntries[0].Id); e.State != New || e.Payments != 3 {
+		t.Errorf("got %v, want a reopened entry with 3 payments", e)
 	}
 }

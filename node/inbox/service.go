@@ -52,14 +52,14 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 	}
 	for after := req.After; ; {
 		changed := k.Changed()
-		list, more := k.After(after, maxEntriesPerAnswer, req.States)
-		for _, e := range list {
+		entries, hasMore := k.After(after, maxEntriesPerAnswer, req.States)
+		for _, e := range entries {
 			if err := stream.Send(e); err != nil {
 				return err
 			}
 			after = e.Cursor
 		}
-		if more {
+		if hasMore {
 			continue
 		}
 		select {
@@ -108,16 +108,17 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	return e, nil
 }
 
-// validateResult validates the result with which a request closes an entry, and replaces it by its standard name. A
-// result is confirmed, wrong or a handling result of the PCAC (Payment & Clearing Association of China).
+// validateResult validates req.Result and replaces it with its canonical name. Valid results are
+// "confirmed", "wrong", and the handling results defined by the Payment & Clearing Association of
+// China.
 func validateResult(req *apiv1.HandleEntryRequest) error {
 	if req.Result == "" {
 		return nil
 	}
 	result, err := risk.ParseFindingResult(req.Result)
-	isSettled := result == risk.FoundRight || result == risk.FoundWrong ||
+	isValid := result == risk.FoundRight || result == risk.FoundWrong ||
 		slices.ContainsFunc(risk.HandlingResults(), func(r risk.CodeName) bool { return r.Code == uint16(result) })
-	if err != nil || !isSettled || req.State != Done {
+	if err != nil || !isValid || req.State != Done {
 		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (risknet codes), and is allowed only with done", req.Result)
 	}
 	req.Result = result.String()

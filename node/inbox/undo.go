@@ -11,23 +11,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// When a report is undone, the entries that were made because of the report are closed if nobody has
-// acted on them. Otherwise they become new again, so that somebody reverses the measure (what the
-// institution did because of the report, such as holding money). An undo can end thousands of reports,
-// so the changes of each command are written to the inbox together.
+// When a report is undone, the inbox entries that it caused are closed, unless someone has acted on
+// them. In that case they are reopened, so that someone reverses the measure. A measure is an
+// action taken because of a report, such as holding money.
+//
+// An undo can end thousands of reports, so the events of each command are written in one batch.
 
-// ReasonUndone is the field Reason of an entry whose report was undone.
+// ReasonUndone is the Reason of an entry whose report was undone.
 const ReasonUndone = "undone"
 
-// undoneReport is a report that was undone.
 type undoneReport struct {
-	reporter string      // empty if the institution itself has made the report
+	reporter string      // empty for this institution's reports
 	undoneBy string      // "hub" or "reporter"; empty if unknown
 	measure  risk.Advice // from the institution's feedback on the listing
 	undoLeaf uint64      // index of the undo in the ledger
 }
 
-// newUndoneReport describes a report that reporter has made and author has undone.
+// newUndoneReport describes a report made by reporter and undone by author.
 func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	report := undoneReport{undoneBy: "hub"}
 	if author == reporter {
@@ -43,8 +43,7 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 // needs no reversal.
 func (undone undoneReport) hasMeasure() bool { return undone.measure > risk.Observe }
 
-// writeTo writes into an entry who made the undone report, who undid it, and which measure has to
-// be reversed.
+// writeTo records in e the reporter, the author of the undo, and the measure to reverse.
 func (undone undoneReport) writeTo(e *apiv1.InboxEntry) {
 	e.Reason, e.Reporter, e.UndoneBy = ReasonUndone, undone.reporter, undone.undoneBy
 	if undone.hasMeasure() {
@@ -52,7 +51,7 @@ func (undone undoneReport) writeTo(e *apiv1.InboxEntry) {
 	}
 }
 
-// clearUndone removes the fields that writeTo has set, because the entry is not about the undone report any more.
+// clearUndone resets the fields set by writeTo.
 func clearUndone(e *apiv1.InboxEntry) {
 	if e.Reason == ReasonUndone {
 		e.Reason, e.Reporter, e.UndoneBy = "", "", ""
@@ -60,16 +59,16 @@ func clearUndone(e *apiv1.InboxEntry) {
 	e.Action = ""
 }
 
-// undoEvents returns the changes that an undo makes to the inbox, except for the entries of watched subjects.
-// updateWatched changes these entries later. It finds the undone reports in k.undoneReports.
-func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcome, sizes ledgerSizes) (events []event, err error) {
+// undoEvents returns the inbox events for an undo. It does not handle the entries of watched
+// subjects: it records the reports in k.undoneReports, and updateWatched processes them later.
+func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.Outcome, sizes ledgerSizes) (events []event, err error) {
 	view, reader, ownID := k.checker.Load(), k.state.Reader(), k.reporterID()
 	var complaints []risk.ID
 	paymentEntries := k.paymentEntriesByListing()
-	changedListings, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(p.Reporter, author)
+	changedListings, undoneImports, undone := uint32(0), map[*knownImport]bool{}, k.newUndoneReport(params.Reporter, author)
 	undone.undoLeaf = sizes.sizeBefore
-	for i, id := range p.Listings {
-		isMadeInRange := p.From <= id.Leaf && id.Leaf < p.To
+	for i, id := range params.Listings {
+		isMadeInRange := params.From <= id.Leaf && id.Leaf < params.To
 		if i >= len(outcomes) || outcomes[i].Status == risk.Refused || !isMadeInRange && outcomes[i].Status != risk.StatusRestored {
 			continue
 		}
@@ -87,17 +86,17 @@ func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcom
 		if !isMadeInRange {
 			continue
 		}
-		imported, err := k.findImport(id.Leaf)
+		imp, err := k.findImport(id.Leaf)
 		if err != nil {
 			return nil, err
 		}
-		undoneImports[imported] = true
-		if sharedEntryID := importSubjectsEntryID(imported); k.Get(sharedEntryID) != nil {
+		undoneImports[imp] = true
+		if sharedEntryID := importSubjectsEntryID(imp); k.Get(sharedEntryID) != nil {
 			measure, err := reader.LatestMeasure(view.Version, id, ownID)
 			if err != nil {
 				return nil, err
 			}
-			if measure > risk.Observe { // clearImportEntries then makes the entry new
+			if measure > risk.Observe { // clearImportEntries reopens the entry later
 				events = append(events, sizes.newEvent(sharedEntryID, func(e *apiv1.InboxEntry) bool {
 					e.Acted, e.Action = true, stricterAction(e.Action, measure)
 					return false
@@ -110,36 +109,38 @@ func (k *Keeper) undoEvents(author risk.ID, p *risk.Undo, outcomes []risk.Outcom
 		}
 		events = append(events, listingEvents...)
 	}
-	if p.Reporter == ownID && author != ownID && changedListings > 0 {
-		events = append(events, sizes.newEvent(fmt.Sprintf("reports-undone-%d-%d", p.From, p.To), func(e *apiv1.InboxEntry) bool {
-			e.What, e.UndoFrom, e.UndoTo, e.Count = "reports_undone", p.From, p.To, e.Count+changedListings
+	if params.Reporter == ownID && author != ownID && changedListings > 0 {
+		events = append(events, sizes.newEvent(fmt.Sprintf("reports-undone-%d-%d", params.From, params.To), func(e *apiv1.InboxEntry) bool {
+			e.What, e.UndoFrom, e.UndoTo, e.Count = "reports_undone", params.From, params.To, e.Count+changedListings
 			return true
 		}))
 	}
-	closedEntries, err := k.closeProposals(p, undone, sizes)
+	closeEvents, err := k.closeUndoSuggestions(params, undone, sizes)
 	if err != nil {
 		return nil, err
 	}
-	for imported := range undoneImports {
-		listingEvents, err := k.closeImportEntry(view, imported, undone, sizes)
+	for imp := range undoneImports {
+		listingEvents, err := k.closeImportEntry(view, imp, undone, sizes)
 		if err != nil {
 			return nil, err
 		}
-		closedEntries = append(closedEntries, listingEvents...)
+		closeEvents = append(closeEvents, listingEvents...)
 	}
-	complaintEvents, err := k.eventsOfComplaints(complaints, sizes)
-	return slices.Concat(events, closedEntries, complaintEvents), err
+	complaintEvents, err := k.complaintBatchEvents(complaints, sizes)
+	return slices.Concat(events, closeEvents, complaintEvents), err
 }
 
-// stricterAction returns the stricter of two measures. action is the measure in an entry, and can be empty.
+// stricterAction returns the stricter of action and measure. The action comes from an entry and may
+// be empty.
 func stricterAction(action string, measure risk.Advice) string {
 	previous, _ := risk.ParseAdvice(action) // zero if there is no action
 	return max(previous, measure).String()
 }
 
-// closeListingEntries returns the changes to the entries of an undone listing. One entry is about payments to the
-// listed subject. If the listing is the institution's own, another entry is about the listing itself.
-// paymentsID is the id of the first entry; it is empty if no entry names the listing in its field Listings.
+// closeListingEntries returns events for up to two entries of an undone listing: the entry for
+// payments to its subject and, if this institution reported the listing, the entry for the listing
+// itself. paymentsID identifies the payments entry. If it is empty, the id is derived from the
+// listing.
 func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
 	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
 		if undone.measure, err = k.state.Reader().LatestMeasure(view.Version, id, k.reporterID()); err != nil {
@@ -161,14 +162,14 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 	return events, nil
 }
 
-// closeImportEntry returns the change that closes the shared entry for the changed listings of one of the
-// institution's imports. It returns nil if any listing of the import is still in force.
-func (k *Keeper) closeImportEntry(view *check.View, imported *knownImport, undone undoneReport, sizes ledgerSizes) ([]event, error) {
-	e := k.Get(importReportsEntryID(imported))
+// closeImportEntry returns an event that closes the shared entry for one of this institution's
+// imports. It returns nil while any listing of the import is in force.
+func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, sizes ledgerSizes) ([]event, error) {
+	e := k.Get(importReportsEntryID(imp))
 	if e == nil || e.State == Done {
 		return nil, nil
 	}
-	hasEnded, err := k.hasImportEnded(view, imported)
+	hasEnded, err := k.hasImportEnded(view, imp)
 	if err != nil || !hasEnded {
 		return nil, err
 	}
@@ -179,8 +180,8 @@ func (k *Keeper) closeImportEntry(view *check.View, imported *knownImport, undon
 	})}, nil
 }
 
-// closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, and the entry must become new
-// again. hasMeasure is true if the institution has published a measure.
+// closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, meaning
+// that the entry must be reopened. hasMeasure is true if the institution has published a measure.
 func closeUnlessActed(e *apiv1.InboxEntry, hasMeasure bool) bool {
 	if e.Acted || e.State == Taken || e.State == Done || hasMeasure {
 		return true
@@ -189,38 +190,38 @@ func closeUnlessActed(e *apiv1.InboxEntry, hasMeasure bool) bool {
 	return false
 }
 
-// The entry of a subject names its gravest listing and its newest listing. findUndoneReport reports whether any of
-// these two listings was undone, and returns the undone report.
-func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, list []risk.Standing) (found undoneReport, isUndone bool, err error) {
-	for _, name := range []string{e.GetListing(), e.GetNewestListing()} {
-		id, err := risk.ParseItemID(name)
+// findUndoneReport reports whether the most severe or the newest listing in a subject's entry was
+// undone. If so, it also returns the undone report.
+func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listings []risk.Standing) (report undoneReport, isUndone bool, err error) {
+	for _, listingID := range []string{e.GetListing(), e.GetNewestListing()} {
+		id, err := risk.ParseItemID(listingID)
 		if err != nil {
 			continue
 		}
 		undone, ok := k.undoneReports[id]
 		if !ok {
-			n := slices.IndexFunc(list, func(standing risk.Standing) bool {
+			n := slices.IndexFunc(listings, func(standing risk.Standing) bool {
 				return standing.Listing.ID == id && standing.Listing.State == risk.Undone
 			})
 			if n < 0 {
 				continue
 			}
-			undone = k.newUndoneReport(list[n].Listing.Reporter, risk.ID{})
+			undone = k.newUndoneReport(listings[n].Listing.Reporter, risk.ID{})
 			undone.undoneBy = "" // unknown, because k.undoneReports lacks the report
 		}
 		measure, err := k.state.Reader().LatestMeasure(view.Version, id, k.reporterID())
 		if err != nil {
 			return undoneReport{}, false, err
 		}
-		undone.measure = max(found.measure, measure)
-		found, isUndone = undone, true
+		undone.measure = max(report.measure, measure)
+		report, isUndone = undone, true
 	}
-	return found, isUndone, nil
+	return report, isUndone, nil
 }
 
-// changeAfterUndo changes the entry of a subject or payee after a report on the subject was undone, and
-// reports whether the entry becomes new. mustAct is true if the entry would become new even
-// without the undo.
+// changeAfterUndo updates the entry of a subject or payee after a report was undone, and reports
+// whether the entry must be reopened. mustAct is true if the entry would be reopened even without
+// the undo.
 func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) bool {
 	hasActed := e.Acted || e.State != New || undone.hasMeasure()
 	if !hasActed && e.What != "subject_cleared" {
@@ -230,14 +231,15 @@ func changeAfterUndo(e *apiv1.InboxEntry, undone undoneReport, mustAct bool) boo
 	return closeUnlessActed(e, undone.hasMeasure())
 }
 
-// closeProposals returns the changes that close entries which have proposed this undo, such as the warning about a
-// wrong import. If an undo needs several commands, the last command closes these entries.
-func (k *Keeper) closeProposals(p *risk.Undo, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
-	list, _ := k.After(0, Most, nil)
-	for _, entry := range list {
+// closeUndoSuggestions returns events that close the entries that suggested this undo, such as a
+// warning about a faulty import. If the undo spans several commands, only the last command closes
+// them.
+func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, sizes ledgerSizes) (events []event, err error) {
+	entries, _ := k.After(0, Most, nil)
+	for _, entry := range entries {
 		hasPayments := entry.What == "payments_passed"
-		isProposal := (entry.State != Done || hasPayments) && entry.UndoFrom < entry.UndoTo && p.From <= entry.UndoFrom && entry.UndoTo <= p.To && entry.What != "reports_undone" && !isSharedByImport(entry)
-		if reporter := entry.Reporter; !isProposal || reporter != p.Reporter.String() && (reporter != "" || p.Reporter != k.reporterID()) {
+		suggestsUndo := (entry.State != Done || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isSharedByImport(entry)
+		if reporter := entry.Reporter; !suggestsUndo || reporter != params.Reporter.String() && (reporter != "" || params.Reporter != k.reporterID()) {
 			continue
 		}
 		if hasEnded, err := k.haveListingsEnded(entry.UndoFrom, entry.UndoTo-1); err != nil {
@@ -257,8 +259,8 @@ func (k *Keeper) closeProposals(p *risk.Undo, undone undoneReport, sizes ledgerS
 	return events, nil
 }
 
-// haveListingsEnded reports whether the last listing of each command has ended. indexes has the positions of the
-// commands in the ledger. A command that this node does not have counts as ended.
+// haveListingsEnded reports whether the last listing created by each of the commands at indexes has
+// ended. A command that this node lacks counts as ended.
 func (k *Keeper) haveListingsEnded(indexes ...uint64) (bool, error) {
 	view := k.checker.Load()
 	for _, index := range indexes {

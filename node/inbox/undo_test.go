@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testInbox is the inbox of an institution that watches phones, with a ledger to which a test applies commands.
+// testInbox combines an inbox with a ledger to which the test applies commands.
 type testInbox struct {
 	*ledgertest.Ledger
 	*Keeper
@@ -33,7 +33,7 @@ func (inbox *testInbox) Alerts(after uint64, _ int) (list []store.Alert, lost ui
 
 func (inbox *testInbox) MoreAlerts() <-chan struct{} { return nil }
 
-// newTestInbox returns the inbox of the institution whose reporter id ownID returns.
+// newTestInbox returns the inbox of the institution selected by ownID.
 func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInbox {
 	t.Helper()
 	inbox := &testInbox{t: t, Ledger: ledgertest.New(t)}
@@ -92,7 +92,7 @@ func (inbox *testInbox) undo(author ledgertest.Author, from, to uint64, isAbuse 
 	requireNoError(inbox.t, inbox.fill(inbox.t.Context()))
 }
 
-// entryState returns the fields What, State and Reason of an entry, separated by spaces.
+// entryState formats What, State and Reason of an entry, separated by spaces.
 func (inbox *testInbox) entryState(id string) string {
 	e := inbox.Get(id)
 	return strings.Join(strings.Fields(fmt.Sprint(e.GetWhat(), " ", e.GetState(), " ", e.GetReason())), " ")
@@ -169,8 +169,7 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 	}
 }
 
-// wantUndoneBy verifies that an entry names the reporter of the undone listing, and whether the
-// reporter or the hub has undone it.
+// wantUndoneBy verifies the Reporter and UndoneBy fields of an entry.
 func (inbox *testInbox) wantUndoneBy(id string, reporter, author ledgertest.Author) {
 	inbox.t.Helper()
 	want := "reporter"
@@ -182,15 +181,15 @@ func (inbox *testInbox) wantUndoneBy(id string, reporter, author ledgertest.Auth
 	}
 }
 
-// handleSubject gives the entry of a phone a state and a result, in the name of Li.
+// handleSubject sets the state and result of a phone's entry on behalf of Li.
 func (inbox *testInbox) handleSubject(i int, state, result string) {
 	inbox.t.Helper()
 	_, err := inbox.Handle(phoneEntryID(i), state, "Li", result)
 	requireNoError(inbox.t, err)
 }
 
-// Li has held money because of a wrong listing, which is undone. Before Li has released the money, the same wrong
-// listing is made and undone again. The entry must still become new, until Li closes it.
+// Li holds money because of a wrong listing, which is then undone. Before Li releases the money,
+// the listing is made and undone a second time. Each undo must reopen the entry until Li closes it.
 func TestMeasureIsReportedUntilReversed(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
@@ -214,8 +213,8 @@ func TestMeasureIsReportedUntilReversed(t *testing.T) {
 	}
 }
 
-// If one of two listings of a subject is undone, the subject remains listed. If somebody has acted on its entry, the
-// undo makes the entry new.
+// A subject with two listings stays listed when one is undone. The undo reopens the entry if
+// someone has acted on it.
 func TestSubjectListedByOthersStaysListedAfterUndo(t *testing.T) {
 	for _, hasActed := range []bool{false, true} {
 		inbox := newTestInbox(t, acquirerID)
@@ -235,8 +234,7 @@ func TestSubjectListedByOthersStaysListedAfterUndo(t *testing.T) {
 	}
 }
 
-// If the listing of a payee is undone, the entry of earlier payments to the payee is closed, unless somebody has taken
-// it.
+// Undoing a payee's listing closes the entry for earlier payments, unless someone has taken it.
 func TestUndoClosesEntriesOfPayments(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
@@ -279,7 +277,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 		t.Errorf("the entry of a suspended listing: %q", got)
 	}
 	list, _ := inbox.After(0, Most, []string{New})
-	if len(list) != 2 { // the other entry says that reports count less now
+	if len(list) != 2 { // the second entry reports the loss of weight
 		t.Errorf("open entries: %v", list)
 	}
 	e := inbox.Get(fmt.Sprintf("reports-undone-%d-%d", from, to))
@@ -303,8 +301,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 	}
 }
 
-// After an undone import, the reports of an institution count less in checks. They lose this weight once for the
-// import, and not for each of its listings.
+// An undone import reduces the weight of the institution's reports once, not once per listing.
 func TestUndoneImportMakesOneWeightEntry(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	first := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
@@ -331,18 +328,18 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 		ids = append(ids, inbox.reportMany(inbox.Members[0], i*phonesPerImport, phonesPerImport)...)
 	}
 	requireNoError(t, inbox.fill(t.Context()))
-	if open, _ := inbox.After(0, Most, []string{New}); len(open) != len(ids) {
-		t.Fatalf("%d entries", len(open))
+	if openEntries, _ := inbox.After(0, Most, []string{New}); len(openEntries) != len(ids) {
+		t.Fatalf("%d entries", len(openEntries))
 	}
 	for part := range slices.Chunk(ids, 500) {
 		inbox.undo(inbox.Members[0], ids[0].Leaf, ids[len(ids)-1].Leaf+1, false, part...)
 	}
-	if open, _ := inbox.After(0, Most, []string{New, Taken}); len(open) != 0 {
-		t.Errorf("%d entries are open, such as %v", len(open), open[0])
+	if openEntries, _ := inbox.After(0, Most, []string{New, Taken}); len(openEntries) != 0 {
+		t.Errorf("%d entries are open, such as %v", len(openEntries), openEntries[0])
 	}
 }
 
-// reportWithTier makes the first member list a phone. The tier says how strong the proof is.
+// reportWithTier makes the first member list a phone. The tier is the strength of the evidence.
 func (inbox *testInbox) reportWithTier(tier risk.Tier) risk.ListingID {
 	inbox.t.Helper()
 	data, err := (&risk.ListingBody{Token: phoneToken(0), Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: tier}).Encode()
@@ -353,8 +350,8 @@ func (inbox *testInbox) reportWithTier(tier risk.Tier) risk.ListingID {
 	return risk.ListingID{Leaf: inbox.Store.Head().Size - 1}
 }
 
-// A revision of a listing makes checks stricter, and is undone. If somebody has acted on the entry, the undo makes the
-// entry new.
+// A revision makes the advice stricter and is then undone. The undo reopens the entry if someone
+// has acted on it.
 func TestUndoneRevisionReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 	for _, hasActed := range []bool{false, true} {
 		inbox := newTestInbox(t, acquirerID)
@@ -406,13 +403,13 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 		ids = append(ids, itemID(first, i))
 	}
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, ids...)
-	if open, _ := inbox.After(0, Most, []string{New}); len(open) != 1 || open[0].What != "word_lost_weight" {
-		t.Errorf("after the reporter has undone the import: %v", open)
+	if openEntries, _ := inbox.After(0, Most, []string{New}); len(openEntries) != 1 || openEntries[0].What != "word_lost_weight" {
+		t.Errorf("after the reporter has undone the import: %v", openEntries)
 	}
 }
 
-// An import lists the payees of 60 recent payments. The payments share one entry, even if some of them are found
-// earlier than the others. But the payment whose entry Li has taken keeps this entry.
+// An import lists the payees of 60 recent payments. The payments share one entry, even though their
+// alerts arrive in two batches. The entry that Li has already taken stays separate.
 func TestPaymentsOfImportShareEntry(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	correctListing := inbox.Report(inbox.Members[0], 2, phoneToken(1_000))
@@ -436,9 +433,9 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 	addAlerts(rest...)
 	id := importPaymentsEntryID(inbox.Members[0].ID.String(), inbox.At.UnixMilli())
-	open, _ := inbox.After(0, Most, []string{New, Taken})
-	if e := inbox.Get(id); len(open) != 3 || e == nil || e.Payments != 60 || e.UndoFrom != first.Leaf || e.UndoTo != first.Leaf+1 {
-		t.Fatalf("%d open entries; the entry of the import is %v", len(open), e)
+	openEntries, _ := inbox.After(0, Most, []string{New, Taken})
+	if e := inbox.Get(id); len(openEntries) != 3 || e == nil || e.Payments != 60 || e.UndoFrom != first.Leaf || e.UndoTo != first.Leaf+1 {
+		t.Fatalf("%d open entries; the entry of the import is %v", len(openEntries), e)
 	}
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, append(rest, first)...)
 	for entry, want := range map[string]string{id: "payments_cleared done undone", "payments-" + first.String(): "payments_cleared new undone", "payments-" + correctListing.String(): "payments_passed new"} {
@@ -460,7 +457,7 @@ func TestEntryNamesAuthorOfUndoThatArrivesDuringFill(t *testing.T) {
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
 	requireNoError(t, inbox.fill(t.Context()))
 
-	// These are the steps of fill. The node applies the undo between the first two.
+	// Run the steps of fill by hand, and apply the undo between takeChangedSubjects and readLedger.
 	size, alertCursor := inbox.Seen()
 	changes := inbox.takeChangedSubjects()
 	inbox.Apply(inbox.Members[0], &risk.Undo{Reporter: inbox.Members[0].ID, From: id.Leaf, To: id.Leaf + 1, Listings: []risk.ListingID{id}}, nil, nil)

@@ -6,67 +6,68 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a listing is wrong, institutions often make an exception (their own advice about a subject) that allows the
-// subject's payments. When the listing is undone, nobody needs the exception any more. It does harm, because it would
-// also allow payments after a later, correct listing. One entry shows the number of such exceptions.
+// An exception is an institution's local override of the advice for a subject. Institutions often
+// add one to allow payments despite a wrong listing. Once the listing is undone, the exception is
+// harmful, because it would also override a later, correct listing. A single inbox entry counts
+// such exceptions.
 
 const exceptionsEntryID = "exceptions-unneeded"
 
-// unneededExceptionEvents returns the change to the entry for unneeded exceptions. It counts the
-// exceptions at most once a minute.
+// unneededExceptionEvents returns an event that updates the entry. It recounts at most once a
+// minute.
 func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	now := max(k.Now().UnixMilli(), view.Time)
-	if since := now - k.exceptionsAt; 0 <= since && since < fillInterval.Milliseconds() {
+	if elapsed := now - k.exceptionsCountedAt; 0 <= elapsed && elapsed < fillInterval.Milliseconds() {
 		return nil, nil
 	}
 	count, err := k.countUnneededExceptions(view, now)
 	if err != nil {
 		return nil, err
 	}
-	k.exceptionsAt = now
+	k.exceptionsCountedAt = now
 	if k.Get(exceptionsEntryID).GetCount() == count {
 		return nil, nil
 	}
-	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(e *apiv1.InboxEntry) bool {
-		hasMoreExceptions := count > e.Count
-		if e.What, e.Count = "exceptions_unneeded", count; count == 0 {
-			e.State = Done
+	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(exceptionsEntryID, func(exception *apiv1.InboxEntry) bool {
+		hasMoreExceptions := count > exception.Count
+		if exception.What, exception.Count = "exceptions_unneeded", count; count == 0 {
+			exception.State = Done
 		}
 		return hasMoreExceptions
 	})}, nil
 }
 
-func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (most uint32, err error) {
-	// An exception can have several tokens, one for each period of the token key (epoch). So count each epoch
-	// separately, and return the highest count.
+func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount uint32, err error) {
+	// An exception is stored once per epoch, that is, per generation of the token key. To avoid
+	// counting it twice, count each epoch separately and return the maximum.
 	reader, counts := k.state.Reader(), map[risk.Epoch]uint32{}
-	for token, e := range view.Exceptions().All() {
-		if e.Advice != risk.Allow || e.WithListing() || !e.InForce(now) {
+	for token, exception := range view.Exceptions().All() {
+		if exception.Advice != risk.Allow || exception.WithListing() || !exception.InForce(now) {
 			continue
 		}
-		list, _, err := reader.StandingAt(view.Version, e.Kind, token, now)
+		listings, _, err := reader.StandingAt(view.Version, exception.Kind, token, now)
 		if err != nil {
 			return 0, err
 		}
-		if endedEarlyAt(list, now) > e.Changed {
-			counts[e.Epoch]++
-			most = max(most, counts[e.Epoch])
+		if lastEarlyEnd(listings, now) > exception.Changed {
+			counts[exception.Epoch]++
+			maxCount = max(maxCount, counts[exception.Epoch])
 		}
 	}
-	return most, nil
+	return maxCount, nil
 }
 
-// endedEarlyAt returns the time when the last listing of a subject ended early, which means before its expiry. It
-// returns zero if no listing ended early, or if the subject still has a listing.
-func endedEarlyAt(list []risk.Standing, now int64) (at int64) {
-	for i := range list {
-		switch l := &list[i].Listing; l.StateAt(now) {
+// lastEarlyEnd returns the latest time at which one of a subject's listings ended before its
+// expiry. It returns zero if none ended early, or if the subject is still listed.
+func lastEarlyEnd(listings []risk.Standing, now int64) (endedAt int64) {
+	for i := range listings {
+		switch l := &listings[i].Listing; l.StateAt(now) {
 		case risk.Withdrawn, risk.LiftedError, risk.Undone:
-			at = max(at, l.EndedAt)
+			endedAt = max(endedAt, l.EndedAt)
 		case risk.Expired:
 		default:
 			return 0
 		}
 	}
-	return at
+	return endedAt
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Four phones are listed by mistake. The institution has exceptions that allow three of them, and one exception that
-// denies the fourth. It also has an exception that allows a phone without a listing.
+// Four phones are listed by mistake. The institution's exceptions allow three of them and deny the
+// fourth. A fifth exception allows an unlisted phone.
 func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	ids := inbox.reportMany(inbox.Members[0], 0, 4)
@@ -18,12 +18,12 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 		exceptions = append(exceptions, check.Override{Kind: risk.KindPhone, Token: phoneToken(i), Advice: advice, Expires: inbox.At.Add(24 * time.Hour).UnixMilli(), Comment: "a customer of ours"})
 	}
 	requireNoError(t, inbox.checker.SetOverrides(exceptions))
-	wantEntry := func(when, want string, count uint32) {
+	wantEntry := func(step, want string, wantCount uint32) {
 		t.Helper()
 		inbox.At = inbox.At.Add(fillInterval)
 		requireNoError(t, inbox.fill(t.Context()))
-		if got := inbox.entryState(exceptionsEntryID); got != want || inbox.Get(exceptionsEntryID).GetCount() != count {
-			t.Errorf("%s: %q with %d exceptions, want %q with %d", when, got, inbox.Get(exceptionsEntryID).GetCount(), want, count)
+		if got := inbox.entryState(exceptionsEntryID); got != want || inbox.Get(exceptionsEntryID).GetCount() != wantCount {
+			t.Errorf("%s: %q with %d exceptions, want %q with %d", step, got, inbox.Get(exceptionsEntryID).GetCount(), want, wantCount)
 		}
 	}
 	wantEntry("while all phones are listed", "", 0)

@@ -23,32 +23,33 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// watchedSubject is one of the institution's merchants or other customers. The node knows only a token (a keyed hash of
-// the identifier). epoch is the number of the key with which the token was made.
+// watchedSubject is one of the institution's merchants or other customers. The node knows it only
+// by its token, a keyed hash of the identifier. The epoch identifies the hash key.
 type watchedSubject struct{ epoch risk.Epoch }
 
 // maxWatched is the maximum number of watched subjects. They take about 145 MB of memory.
 const maxWatched = 2_000_000
 
-// The nodes share the watched subjects as records. A record has, for each subject, the epoch (4 bytes) and the token
-// (16 bytes). The id of a record is KIND/TIME/NODE/NUMBER. TIME is the time when the list of this kind was last
-// replaced. Records with an earlier TIME do not count any more. NODE is the node that has added the subjects.
+// Nodes share watched subjects as records. A record stores the epoch (4 bytes) and the token (16
+// bytes) of each subject. Its id is KIND/TIME/NODE/NUMBER, where NODE is the node that added the
+// subjects. TIME is when the list for KIND was last replaced; records with an earlier TIME are
+// obsolete.
 const (
 	subjectBytes = 4 + 16
-	// maxRecordSubjects is the maximum number of subjects in a record. If the last record has fewer than
-	// minRecordSubjects, new subjects are added to this record. Otherwise a program that adds subjects one by one would
-	// make thousands of records.
+	// A record holds at most maxRecordSubjects subjects. New subjects are appended to the last
+	// record until it holds minRecordSubjects, so that adding subjects one at a time does not
+	// create thousands of records.
 	maxRecordSubjects, minRecordSubjects = 20_000, 200
 )
 
-// watchList is the latest list of the watched subjects of one kind.
+// watchList describes the current list of watched subjects of one kind.
 type watchList struct {
-	createdAt  int64 // Unix milliseconds; 1 if an older version has stored the list
-	subjects   int
-	ownRecords int // number of records that this node has added
+	createdAt        int64 // Unix milliseconds; 1 if migrated from an older version
+	subjectCount     int
+	localRecordCount int // records added by this node
 }
 
-// recordID is the id of a record in its parts: KIND/TIME/NODE/NUMBER.
+// recordID is the parsed form of KIND/TIME/NODE/NUMBER.
 type recordID struct {
 	kind     risk.Kind
 	listTime int64
@@ -83,12 +84,12 @@ func (k *Keeper) openWatched(records *shared.Store) error {
 	for r := range k.watchedSet.All() {
 		k.applyWatched(&r, false)
 	}
-	return k.readOldWatched(filepath.Join(k.Config.Data, "watched"))
+	return k.migrateWatchedFile(filepath.Join(k.Config.Data, "watched"))
 }
 
-// readOldWatched turns the file of an older version into records. The file has, for each subject, its kind (1 byte),
-// the epoch (4 bytes) and the token (16 bytes).
-func (k *Keeper) readOldWatched(path string) error {
+// migrateWatchedFile converts an older version's file to records. For each subject, the file stores
+// the kind (1 byte), the epoch (4 bytes) and the token (16 bytes).
+func (k *Keeper) migrateWatchedFile(path string) error {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -100,28 +101,28 @@ func (k *Keeper) readOldWatched(path string) error {
 	for ; len(data) > subjectBytes; data = data[1+subjectBytes:] {
 		subjectsByKind[risk.Kind(data[0])] = append(subjectsByKind[risk.Kind(data[0])], data[1:1+subjectBytes]...)
 	}
-	var list []shared.Record
+	var records []shared.Record
 	for kind, subjects := range subjectsByKind {
-		list = append(list, k.splitSubjects(recordID{kind, 1, k.ID.String(), 0}, subjects)...)
+		records = append(records, k.splitSubjects(recordID{kind, 1, k.ID.String(), 0}, subjects)...)
 	}
-	if err := k.watchedSet.Put(list...); err != nil {
+	if err := k.watchedSet.Put(records...); err != nil {
 		return err
 	}
-	// If the process ends here, the next start makes the same records again.
+	// After a crash here, the next start recreates the same records.
 	return os.Remove(path)
 }
 
 // splitSubjects splits encoded subjects into records. id is the id of the first record.
-func (k *Keeper) splitSubjects(id recordID, subjects []byte) (list []shared.Record) {
+func (k *Keeper) splitSubjects(id recordID, subjects []byte) (records []shared.Record) {
 	for part := range slices.Chunk(subjects, maxRecordSubjects*subjectBytes) {
-		list = append(list, shared.Record{ID: id.String(), Value: string(part)})
+		records = append(records, shared.Record{ID: id.String(), Value: string(part)})
 		id.number++
 	}
-	return list
+	return records
 }
 
-// applyWatched adds the subjects of a record to the watched subjects. If mustCheck is true, the next call
-// of fill looks at the listings of these subjects. The caller has locked k.mu.
+// applyWatched adds the subjects in a record to k.watched. If mustCheck is true, the next call to
+// fill looks up their listings. The caller must hold k.mu.
 func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 	id, err := parseRecordID(r.ID)
 	if err != nil || r.IsRemoved || id.listTime < k.watchLists[id.kind].createdAt {
@@ -133,9 +134,9 @@ func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 		list = watchList{createdAt: id.listTime}
 	}
 	if id.node == k.ID.String() {
-		list.ownRecords = max(list.ownRecords, id.number+1)
+		list.localRecordCount = max(list.localRecordCount, id.number+1)
 	}
-	before := len(k.watched)
+	previousCount := len(k.watched)
 	for data := []byte(r.Value); len(data) >= subjectBytes; data = data[subjectBytes:] {
 		key := store.Key{Kind: id.kind, Token: risk.Token(data[4:subjectBytes])}
 		k.watched[key] = watchedSubject{risk.Epoch(binary.BigEndian.Uint32(data))}
@@ -143,7 +144,7 @@ func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 			k.changedSubjects[key] = struct{}{}
 		}
 	}
-	list.subjects += len(k.watched) - before
+	list.subjectCount += len(k.watched) - previousCount
 	k.watchLists[id.kind] = list
 	k.wakeUp()
 }
@@ -164,7 +165,7 @@ func (k *Keeper) watch(req *apiv1.WatchSubjectsRequest, kind risk.Kind) (int, er
 		if len(k.watched)+len(req.Tokens) > maxWatched {
 			return nil, errTooManyWatched
 		}
-		nextID := recordID{kind, max(1, k.watchLists[kind].createdAt), k.ID.String(), k.watchLists[kind].ownRecords}
+		nextID := recordID{kind, max(1, k.watchLists[kind].createdAt), k.ID.String(), k.watchLists[kind].localRecordCount}
 		lastID := nextID
 		lastID.number--
 		if r, ok := k.watchedSet.Get(lastID.String()); ok && len(r.Value) < minRecordSubjects*subjectBytes {
@@ -174,12 +175,12 @@ func (k *Keeper) watch(req *apiv1.WatchSubjectsRequest, kind risk.Kind) (int, er
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.watchLists[kind].subjects, err
+	return k.watchLists[kind].subjectCount, err
 }
 
-// replaceWatched returns the records that replace all watched subjects of a kind. If kind is zero, they remove the
-// subjects of all kinds. total is the number of subjects that the new list will have when later requests have added the
-// rest.
+// replaceWatched returns the records that replace all watched subjects of a kind. A zero kind
+// removes the subjects of every kind. total is the final size of the new list, including subjects
+// that later requests will add.
 func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) ([]shared.Record, error) {
 	otherSubjects := 0
 	var changes []shared.Record
@@ -188,7 +189,7 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 		case kind == 0:
 			changes = append(changes, shared.Record{ID: recordID{listKind, k.nextListTime(list), k.ID.String(), 0}.String()})
 		case kind != listKind:
-			otherSubjects += list.subjects
+			otherSubjects += list.subjectCount
 		}
 	}
 	if uint64(otherSubjects)+min(total, maxWatched+1) > maxWatched {
@@ -201,7 +202,8 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 	}
 	if kind != 0 {
 		newID := recordID{kind, k.nextListTime(k.watchLists[kind]), k.ID.String(), 0}
-		// This empty record has the later TIME, so the old list ends even if the new list has no subjects.
+		// Write an empty record with the new TIME, so that even an empty list supersedes the old
+		// one.
 		changes = append(changes, shared.Record{ID: newID.String()})
 		newID.number++
 		changes = append(changes, k.splitSubjects(newID, subjects)...)
@@ -209,7 +211,8 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 	return changes, nil
 }
 
-// nextListTime returns the time for a list that replaces another one. It is always later than the time of the old list.
+// nextListTime returns the timestamp for a list that replaces old. It is always later than
+// old.createdAt.
 func (k *Keeper) nextListTime(old watchList) int64 { return max(k.Now().UnixMilli(), old.createdAt+1) }
 
 var errTooManyWatched = status.Errorf(codes.ResourceExhausted, "tokens: at most %d subjects can be watched; name fewer", maxWatched)
@@ -222,13 +225,13 @@ func (k *Keeper) wakeUp() {
 	}
 }
 
-// scheduleListedSubjects makes fill look at all listed subjects again, because listings also change
-// with time. For example, they expire.
+// scheduleListedSubjects makes the next fill recheck all listed subjects, because listings can
+// expire without any command.
 func (k *Keeper) scheduleListedSubjects() {
-	list, _ := k.After(0, Most, nil)
+	entries, _ := k.After(0, Most, nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, e := range list {
+	for _, e := range entries {
 		kind, err := risk.ParseKind(e.Kind)
 		if err != nil || len(e.Token.GetToken()) != len(risk.Token{}) || e.What == "subject_cleared" {
 			continue
@@ -240,7 +243,7 @@ func (k *Keeper) scheduleListedSubjects() {
 	}
 }
 
-// subjectChanges has the watched subjects whose listings have changed.
+// subjectChanges holds the watched subjects whose listings have changed.
 type subjectChanges struct {
 	epochs     map[store.Key]risk.Epoch // the subjects, each with the epoch of its token
 	ledgerSize uint64                   // changes by later commands are not included
@@ -265,7 +268,7 @@ func (k *Keeper) takeChangedSubjects() subjectChanges {
 func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	now := max(k.Now().UnixMilli(), view.Time)
 	reader, changedSubjects := k.state.Reader(), changes.epochs
-	retryLater := func(err error) error { // the next call of fill looks at all these subjects again
+	retryLater := func(err error) error { // the next fill retries all these subjects
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		for key := range changedSubjects {
@@ -282,10 +285,10 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 		if merged[key] {
 			continue
 		}
-		list, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
 		if err == nil {
 			var subjectEvents []event
-			subjectEvents, err = k.subjectEvents(view, key, epoch, list, now)
+			subjectEvents, err = k.subjectEvents(view, key, epoch, listings, now)
 			events = append(events, subjectEvents...)
 		}
 		if len(events) >= eventsPerWrite && err == nil {
@@ -298,72 +301,73 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	if err := errors.Join(k.putEvents(events...), k.clearImportEntries(view, now)); err != nil {
 		return retryLater(err)
 	}
-	// readLedger may have read an undo that was applied after takeChangedSubjects. The next call gets its subjects.
+	// readLedger may have read an undo that was applied after takeChangedSubjects. Keep its reports
+	// for the next call, which will see its subjects.
 	maps.DeleteFunc(k.undoneReports, func(_ risk.ListingID, undone undoneReport) bool { return undone.undoLeaf < changes.ledgerSize })
 	return nil
 }
 
-// subjectEvents returns the change to the entry of a subject. The entry becomes new if the state of the subject has
-// changed, if another listing is the gravest one, if there is a new listing, or if checks answer more strictly. If the
-// subject is not listed any more because its listing was undone, the entry becomes new only if somebody has acted on
-// the entry.
-func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch, list []risk.Standing, now int64) ([]event, error) {
-	entryKind, gravest, newest := "", (*risk.Standing)(nil), risk.ListingID{}
-	standings := make([]*risk.Standing, len(list))
-	for i := range list {
-		standing := &list[i]
-		standings[i] = standing
+// subjectEvents returns an event that updates a subject's entry. The entry is reopened if the
+// subject's state changes, a different listing becomes the most severe, a listing is added, or the
+// advice becomes stricter. If an undo cleared the subject, the entry is reopened only if someone
+// has acted on it.
+func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch, listings []risk.Standing, now int64) ([]event, error) {
+	entryKind, mostSevere, newest := "", (*risk.Standing)(nil), risk.ListingID{}
+	listingPtrs := make([]*risk.Standing, len(listings))
+	for i := range listings {
+		standing := &listings[i]
+		listingPtrs[i] = standing
 		switch {
 		case standing.ActiveAt(now) && standing.Body.Part != risk.PartVictim:
-			if entryKind != "subject_listed" || standing.Listing.Item.Level < gravest.Listing.Item.Level {
-				entryKind, gravest = "subject_listed", standing
+			if entryKind != "subject_listed" || standing.Listing.Item.Level < mostSevere.Listing.Item.Level {
+				entryKind, mostSevere = "subject_listed", standing
 			}
 			newest = laterListing(newest, standing.Listing.ID)
 		case standing.Listing.StateAt(now) == risk.Suspended && entryKind == "":
-			entryKind, gravest = "subject_suspended", standing
+			entryKind, mostSevere = "subject_suspended", standing
 		}
 	}
-	id := subjectID(key)
+	id := subjectEntryID(key)
 	previous := k.Get(id)
 	if entryKind == "" && previous == nil {
 		return nil, nil // the subject was never listed
 	}
-	undone, isUndone, err := k.findUndoneReport(view, previous, list)
+	undone, isUndone, err := k.findUndoneReport(view, previous, listings)
 	if err != nil {
 		return nil, err
 	}
 	measure := risk.Advice(0)
 	if entryKind == "subject_suspended" {
-		if measure, err = k.state.Reader().LatestMeasure(view.Version, gravest.Listing.ID, k.reporterID()); err != nil {
+		if measure, err = k.state.Reader().LatestMeasure(view.Version, mostSevere.Listing.ID, k.reporterID()); err != nil {
 			return nil, err
 		}
 	}
 	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
 		before := subjectState{e.What, e.Listing}
-		newestKnown, _ := risk.ParseItemID(cmp.Or(e.NewestListing, e.Listing)) // zero for a new entry
+		previousNewest, _ := risk.ParseItemID(cmp.Or(e.NewestListing, e.Listing)) // zero for a new entry
 		adviceBefore, _ := risk.ParseAdvice(e.Advice)
 		advice := risk.Advice(0)
-		if gravest == nil {
+		if mostSevere == nil {
 			e.What = "subject_cleared"
 		} else {
-			e.What, e.Listing, e.Code = entryKind, gravest.Listing.ID.String(), uint32(gravest.Listing.Item.Code)
-			e.IsLink = gravest.Listing.IsLink()
+			e.What, e.Listing, e.Code = entryKind, mostSevere.Listing.ID.String(), uint32(mostSevere.Listing.Item.Code)
+			e.IsLink = mostSevere.Listing.IsLink()
 		}
 		e.Kind, e.Token, e.Advice = key.Kind.String(), &apiv1.AskedToken{Epoch: uint32(epoch), Token: key.Token[:]}, ""
 		if entryKind == "subject_listed" {
-			advice = view.Advises(key.Kind, key.Token, standings, now)
-			e.Advice, e.NewestListing = advice.String(), laterListing(newestKnown, newest).String()
+			advice = view.Advises(key.Kind, key.Token, listingPtrs, now)
+			e.Advice, e.NewestListing = advice.String(), laterListing(previousNewest, newest).String()
 		}
 		hasChanged := before != subjectState{e.What, e.Listing}
-		delaysMore := settlementOf(view, key, list, now).writeTo(e)
-		mustAct := hasChanged || delaysMore || laterListing(newestKnown, newest) != newestKnown || advice > adviceBefore
+		delaysMore := settlementOf(view, key, listings, now).writeTo(e)
+		mustAct := hasChanged || delaysMore || laterListing(previousNewest, newest) != previousNewest || advice > adviceBefore
 		if !hasChanged && advice == adviceBefore {
 			return mustAct
 		}
 		if clearUndone(e); measure > risk.Observe {
 			e.Action = measure.String()
 		}
-		if before.what == "subject_cleared" {
+		if before.entryKind == "subject_cleared" {
 			e.Acted = e.Acted && e.State == New // nobody has reversed the measure yet
 		} else if isUndone && previous.Listing == before.listing {
 			return changeAfterUndo(e, undone, mustAct)
@@ -372,12 +376,13 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 	})}, nil
 }
 
-func subjectID(key store.Key) string { return fmt.Sprintf("subject-%s-%x", key.Kind, key.Token[:]) }
+func subjectEntryID(key store.Key) string {
+	return fmt.Sprintf("subject-%s-%x", key.Kind, key.Token[:])
+}
 
-// subjectState has the fields What and Listing of a subject's entry.
-type subjectState struct{ what, listing string }
+// subjectState holds the What and Listing fields of a subject's entry.
+type subjectState struct{ entryKind, listing string }
 
-// laterListing returns the later one of two listings.
 func laterListing(a, b risk.ListingID) risk.ListingID {
 	if cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item)) < 0 {
 		return b

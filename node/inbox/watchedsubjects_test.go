@@ -44,7 +44,7 @@ func (watcher *testWatcher) restart() {
 	}
 }
 
-// newTokens returns the tokens with the numbers from, from+1 and so on.
+// newTokens returns count consecutive tokens, starting at from.
 func newTokens(from, count int) (list []*apiv1.AskedToken) {
 	for i := range count {
 		list = append(list, &apiv1.AskedToken{Epoch: 1, Token: binary.BigEndian.AppendUint64(make([]byte, 8), uint64(from+i))})
@@ -75,16 +75,16 @@ func TestReplacingOneKindKeepsOtherKindsWatched(t *testing.T) {
 			got = -1
 		}
 		if got != step.want || len(watcher.watched) != step.wantAll {
-			t.Errorf("%s: %d are watched, and %d in all; want %d and %d (%v)", step.name, got, len(watcher.watched), step.want, step.wantAll, err)
+			t.Errorf("%s: got %d subjects of the kind and %d in total; want %d and %d (%v)", step.name, got, len(watcher.watched), step.want, step.wantAll, err)
 		}
 		if watcher.restart(); len(watcher.watched) != step.wantAll {
-			t.Errorf("%s: after a restart %d are watched", step.name, len(watcher.watched))
+			t.Errorf("%s: got %d subjects after a restart", step.name, len(watcher.watched))
 		}
 	}
 }
 
-// A request that adds subjects must write only these subjects, and not the whole list again. Otherwise a long list
-// would take very much time. Programs that add single subjects must not make a record for each subject.
+// Adding subjects must not rewrite the whole list, which would be slow for long lists. Adding them
+// one at a time must not create one record per subject.
 func TestAddedSubjectsAreWrittenSeparately(t *testing.T) {
 	watcher := newTestWatcher(t)
 	subjectsPerRequest := maxRecordSubjects + 10
@@ -96,19 +96,19 @@ func TestAddedSubjectsAreWrittenSeparately(t *testing.T) {
 	records := watcher.watchedSet.Len()
 	for i := range 2 * minRecordSubjects {
 		if count, err := watcher.watch(&apiv1.WatchSubjectsRequest{Tokens: newTokens(3*subjectsPerRequest+i, 1)}, risk.KindPhone); count != 3*subjectsPerRequest+i+1 || err != nil {
-			t.Fatalf("%d are watched (%v)", count, err)
+			t.Fatalf("got %d subjects, error %v", count, err)
 		}
 	}
 	if added := watcher.watchedSet.Len() - records; records > 7 || added > 2 {
-		t.Errorf("%d records, and then %d more", records, added)
+		t.Errorf("got %d records and then %d more, want at most 7 and 2", records, added)
 	}
-	if watcher.restart(); len(watcher.watched) != 3*subjectsPerRequest+2*minRecordSubjects || watcher.watchLists[risk.KindPhone].subjects != len(watcher.watched) {
-		t.Errorf("after a restart %d are watched", len(watcher.watched))
+	if watcher.restart(); len(watcher.watched) != 3*subjectsPerRequest+2*minRecordSubjects || watcher.watchLists[risk.KindPhone].subjectCount != len(watcher.watched) {
+		t.Errorf("got %d subjects after a restart", len(watcher.watched))
 	}
 }
 
-// An earlier release stored the subjects in a separate file. The end of this file can be missing, here in the middle of
-// the third subject.
+// An earlier release stored the subjects in a separate file. The file may be truncated, here in the
+// middle of the third subject.
 func TestSubjectsOfOlderReleaseAreWatched(t *testing.T) {
 	watcher := newTestWatcher(t)
 	var data []byte
@@ -129,6 +129,6 @@ func TestSubjectsOfOlderReleaseAreWatched(t *testing.T) {
 		}
 	}
 	if n, err := watcher.watch(&apiv1.WatchSubjectsRequest{Anew: true, Tokens: newTokens(5, 1)}, risk.KindPhone); n != 1 || err != nil {
-		t.Errorf("%d are watched (%v)", n, err)
+		t.Errorf("got %d subjects, error %v", n, err)
 	}
 }

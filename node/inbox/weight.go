@@ -7,14 +7,15 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// The weight of an institution says how much its reports count in checks. The weight falls if reports were wrong.
+// An institution's weight determines how much its reports count in checks. It drops when reports
+// turn out to be wrong.
 
-// maxLossAge is the maximum age of a loss of weight that gets an entry. A new node also finds older losses, but nobody
-// has to know them any more.
+// maxLossAge is the age beyond which a drop in weight produces no inbox entry. It keeps a new node
+// from announcing old losses.
 const maxLossAge = 30 * 24 * time.Hour
 
-// weightEvents returns an event if the institution has lost weight. The entry does not become new again for further
-// losses on the same day with the same reason.
+// weightEvents returns an event if the institution's weight has dropped. Further losses on the same
+// day and for the same reason do not reopen the entry.
 func (k *Keeper) weightEvents(view *check.View) ([]event, error) {
 	ownID, policy := k.reporterID(), view.Policy()
 	if ownID.IsZero() || policy == nil {
@@ -29,12 +30,11 @@ func (k *Keeper) weightEvents(view *check.View) ([]event, error) {
 		return nil, nil
 	}
 	return []event{ledgerSizes{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
-		isKnown := e.SinceMs == reputation.Loss.At && e.Reason == reputation.Loss.Reason.String()
+		isSameLoss := e.SinceMs == reputation.Loss.At && e.Reason == reputation.Loss.Reason.String()
 		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.Loss.At, reputation.Loss.Reason.String()
 		e.Share, e.UsualShare = toHundredthsOfPercent(weightNow), toHundredthsOfPercent(weightBefore)
-		return !isKnown
+		return !isSameLoss
 	})}, nil
 }
 
-// toHundredthsOfPercent converts a weight, which package risk counts in thousandths.
 func toHundredthsOfPercent(thousandths uint16) uint32 { return 10 * uint32(thousandths) }
