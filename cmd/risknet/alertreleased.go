@@ -9,10 +9,11 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// printReleasedPayment prints an alert about a payment that rules have stopped, but that the present rules allow.
-func printReleasedPayment(cmd *cobra.Command, a *apiv1.Alert) {
-	reason := explain.ReleasedPayment(a)
+// printReleasedPayment prints an alert about a payment that earlier rules stopped but the current
+// rules allow.
+func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
+	reason := explain.ReleasedPayment(alert)
 	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  can go on  %s (checked %s, %s then): %s now; %s\n",
-		"%d  %s  可以继续  %s（查询时间 %s，当时建议 %s）：现在建议 %s；%s\n"), a.Cursor, timeText(a.AtMs),
-		oneLine(a.TransactionId), timeText(a.CheckedAtMs), adviceText(a.AdviceThen), adviceText(a.AdviceNow), oneLine(inLocale(reason.String(), reason.Chinese())))
+		"%d  %s  可以继续  %s（查询时间 %s，当时建议 %s）：现在建议 %s；%s\n"), alert.Cursor, timeText(alert.AtMs),
+		oneLine(alert.TransactionId), timeText(alert.CheckedAtMs), adviceText(alert.AdviceThen), adviceText(alert.AdviceNow), oneLine(inLocale(reason.String(), reason.Chinese())))
 }

@@ -15,30 +15,30 @@ import (
 )
 
 // printCheck prints the answer to a check as text.
-func printCheck(w io.Writer, out apiv1.Answer) {
-	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(out.Advice), reportedBy(out),
-		inLocale("rules", "规则集"), out.RulesVersion, inLocale("size", "账本大小"), out.Size, inLocale("root", "根哈希"), out.Root,
-		inLocale("age", "数据时效"), ageText(out.AgeMS))
-	printSettlement(w, out.AnswerSettlement)
-	if out.Enforced != nil {
+func printCheck(w io.Writer, answer apiv1.Answer) {
+	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(answer.Advice), reportersText(answer),
+		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
+		inLocale("age", "数据时效"), ageText(answer.AgeMS))
+	printSettlement(w, answer.AnswerSettlement)
+	if answer.Enforced != nil {
 		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
 	}
-	if out.Stale {
+	if answer.Stale {
 		fmt.Fprintln(w, inLocale("this node has lost touch with the others: its data may be old", "本节点与其他节点失去联系：数据可能已过期"))
 	}
-	if out.OtherInstitution != "" {
-		fmt.Fprintf(w, inLocale("a node of %s has answered: your institution's own exceptions are not in this answer\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), out.OtherInstitution)
+	if answer.OtherInstitution != "" {
+		fmt.Fprintf(w, inLocale("a node of %s has answered: your institution's own exceptions are not in this answer\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), answer.OtherInstitution)
 	}
-	if len(out.BrakedRules) > 0 {
-		braked := explain.BrakedRules(out.BrakedRules)
-		fmt.Fprintln(w, inLocale(braked.String(), braked.Chinese()))
+	if len(answer.BrakedRules) > 0 {
+		brakedText := explain.BrakedRules(answer.BrakedRules)
+		fmt.Fprintln(w, inLocale(brakedText.String(), brakedText.Chinese()))
 	}
-	printReasons(w, out.Reasons)
-	for _, weight := range out.Weights {
+	printReasons(w, answer.Reasons)
+	for _, weight := range answer.Weights {
 		fmt.Fprintf(w, "%s %d: %s\n", inLocale("subject", "主体"), weight.Subject+1, inLocale(weight.Text, weightInChinese(&weight)))
 	}
-	printExits(w, out.Reasons)
-	for _, t := range out.Trace {
+	printAppealInstructions(w, answer.Reasons)
+	for _, t := range answer.Trace {
 		fmt.Fprintf(w, inLocale("rule %s: %t (cost %d) %s\n", "规则 %s：%t（开销 %d）%s\n"), t.Rule, t.Value, t.Cost, t.Error)
 	}
 }
@@ -58,11 +58,11 @@ func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
 	}
 }
 
-func reportedBy(out apiv1.Answer) string {
-	if !out.Listed {
+func reportersText(answer apiv1.Answer) string {
+	if !answer.Listed {
 		return inLocale("not listed", "未列入名单")
 	}
-	return inLocale("reported by "+countText(int(out.Reporters), "institution"), fmt.Sprintf("%d 家机构报送", out.Reporters))
+	return inLocale("reported by "+countText(int(answer.Reporters), "institution"), fmt.Sprintf("%d 家机构报送", answer.Reporters))
 }
 
 func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
@@ -83,43 +83,43 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 	explainCodes(w, codes...)
 }
 
-// weightInChinese returns the Chinese text about the weight of the reports. If the node is too old
-// to send this text, weightInChinese makes it from the numbers.
+// weightInChinese describes the weight of a subject's reports in Chinese. Older nodes do not send
+// this text, so it is then built from the numbers.
 func weightInChinese(weight *apiv1.AnswerWeight) string {
-	atMost, err := risk.ParseAdvice(weight.AtMost)
+	strictestAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if weight.TextZH != "" || err != nil {
 		return weight.TextZH
 	}
 	weightNumbers := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority, Named: weight.NameOnly,
-		ReviewDue: weight.ReviewDue, AtMost: atMost, Policy: weight.Policy}
+		ReviewDue: weight.ReviewDue, AtMost: strictestAdvice, Policy: weight.Policy}
 	return weightNumbers.Chinese()
 }
 
-// printExits prints how the subjects of the listings can appeal. If several listings have the same
-// instructions, it prints them once.
-func printExits(w io.Writer, reasons []apiv1.AnswerReason) {
-	listings := map[apiv1.AnswerExit][]string{}
-	var exits []apiv1.AnswerExit
+// printAppealInstructions prints how a listed subject can appeal. Instructions shared by several
+// listings are printed once.
+func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
+	listingsByAppeal := map[apiv1.AnswerExit][]string{}
+	var appeals []apiv1.AnswerExit
 	for _, r := range reasons {
 		if r.Exit == nil {
 			continue
 		}
-		if listings[*r.Exit] == nil {
-			exits = append(exits, *r.Exit)
+		if listingsByAppeal[*r.Exit] == nil {
+			appeals = append(appeals, *r.Exit)
 		}
-		listings[*r.Exit] = append(listings[*r.Exit], r.Listing)
+		listingsByAppeal[*r.Exit] = append(listingsByAppeal[*r.Exit], r.Listing)
 	}
-	for _, exit := range exits {
-		noun, ids := "listing", strings.Join(listings[exit], ", ")
-		if len(listings[exit]) > 1 {
+	for _, appeal := range appeals {
+		noun, ids := "listing", strings.Join(listingsByAppeal[appeal], ", ")
+		if len(listingsByAppeal[appeal]) > 1 {
 			noun = "listings"
 		}
 		if chinese() {
-			exit = client.ExitInChinese(exit)
-			fmt.Fprintf(w, "对名单记录 %s 的申诉办法：%s\n  所需材料：%s\n  受理机构：%s\n  答复期限：%d 天\n", ids, exit.How, exit.Papers, exit.Whom, exit.Days)
+			appeal = client.ExitInChinese(appeal)
+			fmt.Fprintf(w, "对名单记录 %s 的申诉办法：%s\n  所需材料：%s\n  受理机构：%s\n  答复期限：%d 天\n", ids, appeal.How, appeal.Papers, appeal.Whom, appeal.Days)
 			continue
 		}
 		fmt.Fprintf(w, "how to appeal %s %s: %s\n  documents: %s\n  contact: %s\n  answered within %s\n",
-			noun, ids, exit.How, exit.Papers, exit.Whom, countText(int(exit.Days), "day"))
+			noun, ids, appeal.How, appeal.Papers, appeal.Whom, countText(int(appeal.Days), "day"))
 	}
 }

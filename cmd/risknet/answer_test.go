@@ -16,7 +16,7 @@ func TestWeightIsShownInChineseForAllNodeVersions(t *testing.T) {
 		"advice of a newer node":     {apiv1.AnswerWeight{AtMost: "wait_a_day"}, ""},
 	} {
 		if got := weightInChinese(&test.weight); got != test.want {
-			t.Errorf("%s: %q, want %q", name, got, test.want)
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }

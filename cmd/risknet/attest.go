@@ -18,8 +18,8 @@ func newAttestCommand() *cobra.Command {
 	return newNoun("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
 }
 
-// attestOptions has the flags of `risknet attest add`. The fields identity and inspection have the result: passed or
-// failed.
+// attestOptions holds the flags of `risknet attest add`. The identity and inspection fields hold a
+// result: "passed" or "failed".
 type attestOptions struct {
 	identity, inspection string
 	subjects             []string
@@ -78,22 +78,22 @@ again changes nothing.`,
 			return err
 		}
 		if o.identity != "" {
-			return addIdentity(cmd, &o)
+			return addIdentityCheck(cmd, &o)
 		}
 		return addInspections(cmd, &o)
 	}
 	return cmd
 }
 
-// validate returns an error if a flag has no effect because of the other flags.
+// validate rejects flag combinations in which a flag would have no effect.
 func (o *attestOptions) validate(cmd *cobra.Command) error {
-	actions := 0
+	modeCount := 0
 	for _, text := range []string{o.identity, o.inspection, o.file} {
 		if text != "" {
-			actions++
+			modeCount++
 		}
 	}
-	if actions != 1 {
+	if modeCount != 1 {
 		return usagef("identity: give exactly one of --identity passed|failed, --inspection passed|failed and a --file of inspections")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
@@ -108,7 +108,7 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 	return nil
 }
 
-// parseResult parses the result of a check or an inspection: passed or failed.
+// parseResult parses "passed" or "failed".
 func parseResult(flag, result string) (passed bool, err error) {
 	switch result {
 	case "passed", "failed":
@@ -122,7 +122,7 @@ type identityJSON struct {
 	ExpiresAt string `json:"expires_at,omitempty"`
 }
 
-func addIdentity(cmd *cobra.Command, o *attestOptions) error {
+func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 	passed, err := parseResult("identity", o.identity)
 	if err != nil {
 		return err
@@ -130,12 +130,12 @@ func addIdentity(cmd *cobra.Command, o *attestOptions) error {
 	if o.hours < 1 || o.hours > 24 {
 		return usagef("hours: must be 1 to 24, not %d; an identity check is valid for a day at most", o.hours)
 	}
-	question, err := o.question()
+	query, err := o.buildQuery()
 	if err != nil {
 		return err
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		answer, err := c.AddIdentityCheck(cmd.Context(), question, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.size})
+		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.size})
 		if err != nil {
 			return err
 		}
@@ -155,34 +155,34 @@ func addIdentity(cmd *cobra.Command, o *attestOptions) error {
 	})
 }
 
-// question returns the subjects and the payment of an identity check.
-func (o *attestOptions) question() (*client.Question, error) {
+// buildQuery returns the subjects and the payment that an identity check applies to.
+func (o *attestOptions) buildQuery() (*client.Question, error) {
 	if len(o.subjects) == 0 {
 		return nil, bilingualUsage("请用 --subject 指定付款人和设备", "subject: is missing; name the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
 	}
-	question := &client.Question{}
+	query := &client.Question{}
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
-		if !ok || value == "" || !isSubject(field) {
+		if !ok || value == "" || !isSubjectField(field) {
 			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; write for example payer.phone=13800138000", field)
 		}
 		if (field == "device" || field == "payer.device") && (o.transaction+o.currency != "" || o.amount != 0) {
 			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id、--amount 和 --currency",
 				"transaction-id: an identity check on a device is valid for all payments there; leave out --transaction-id, --amount and --currency")
 		}
-		if err := question.Set(field, value); err != nil {
+		if err := query.Set(field, value); err != nil {
 			return nil, usageError{err}
 		}
 	}
-	if err := cmp.Or(question.Set("transaction_id", o.transaction), question.Set("amount", strconv.FormatInt(o.amount, 10)), question.Set("currency", o.currency)); err != nil {
+	if err := cmp.Or(query.Set("transaction_id", o.transaction), query.Set("amount", strconv.FormatInt(o.amount, 10)), query.Set("currency", o.currency)); err != nil {
 		return nil, usageError{err}
 	}
-	return question, nil
+	return query, nil
 }
 
-// isSubject reports whether a field names a subject: as KIND, such as device, or as ROLE.KIND, such
-// as payer.phone.
-func isSubject(field string) bool {
+// isSubjectField reports whether field has the form KIND or ROLE.KIND, such as "device" or
+// "payer.phone".
+func isSubjectField(field string) bool {
 	role, kind, hasRole := strings.Cut(field, ".")
 	if !hasRole {
 		return isKind(field)

@@ -21,7 +21,7 @@ import (
 type messagesOptions struct {
 	stateDir              string // directory with the verified state from an earlier run
 	outFile, fileToVerify string
-	id, order             string // id and order of one hold or warning; empty to read all
+	id, order             string // select one hold or warning; empty selects all
 }
 
 func newAuditMessagesCommand() *cobra.Command {
@@ -63,7 +63,7 @@ That needs no node if --keep names the directory with which the file was made.`,
 
 // readFromNodes reads the messages from the nodes of both institutions, and verifies them.
 func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
-	if o.outFile != "" { // find this error now, not after an hour of reading
+	if o.outFile != "" { // fail now rather than after an hour of reading
 		if _, err := os.Stat(o.outFile); !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("out: %s exists already; name a new file", o.outFile)
 		}
@@ -94,17 +94,17 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		}
 		exchange.Size = signers.Size
 	}
-	all, err := o.filterMessages(signers.Correspond(exchange), "name a node of one of the two institutions with --endpoint")
+	correspondences, err := o.filterMessages(signers.Correspond(exchange), "name a node of one of the two institutions with --endpoint")
 	if err != nil {
 		return err
 	}
 	if o.outFile != "" {
-		exchange.Only(all)
+		exchange.Only(correspondences)
 		if err := writeMessages(o.outFile, exchange); err != nil {
 			return err
 		}
 	}
-	return printMessages(cmd, all, exchange)
+	return printMessages(cmd, correspondences, exchange)
 }
 
 func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.Signers, error) {
@@ -118,16 +118,16 @@ func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.Si
 	return signers, err
 }
 
-// filterMessages returns the holds and warnings with the given id or order. No match is an error if
-// an id or order was given, or if the messages are to be saved in a file.
-func (o *messagesOptions) filterMessages(all []*audit.Correspondence, advice string) ([]*audit.Correspondence, error) {
-	all = slices.DeleteFunc(all, func(c *audit.Correspondence) bool {
+// filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
+// error if a filter or an output file was specified. The hint is appended to that error.
+func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint string) ([]*audit.Correspondence, error) {
+	correspondences = slices.DeleteFunc(correspondences, func(c *audit.Correspondence) bool {
 		return o.id != "" && c.About != o.id || o.order != "" && !c.MayBeAbout(o.order)
 	})
-	if name := o.id + o.order; len(all) == 0 && (name != "" || o.outFile != "") {
-		return nil, fmt.Errorf("messages: there is no hold or warning %s: %s", cmp.Or(name, "here"), advice)
+	if name := o.id + o.order; len(correspondences) == 0 && (name != "" || o.outFile != "") {
+		return nil, fmt.Errorf("messages: there is no hold or warning %s: %s", cmp.Or(name, "here"), hint)
 	}
-	return all, nil
+	return correspondences, nil
 }
 
 func writeMessages(file string, exchange *audit.Exchange) error {
@@ -146,9 +146,9 @@ func writeMessages(file string, exchange *audit.Exchange) error {
 	return nil
 }
 
-// verifyFile verifies a file that --out has saved. It needs the public keys of the nodes. They are
-// in the directory of --keep if that was verified up to the size of the ledger in the file.
-// Otherwise verifyFile reads them from the ledger of a node.
+// verifyFile verifies a file saved with --out. It takes the nodes' public keys from the --keep
+// directory if that covers the ledger size recorded in the file. Otherwise it reads them from a
+// node's ledger.
 func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if o.outFile != "" {
 		return usagef("out: nothing is written with --verify; leave it out")
@@ -178,23 +178,23 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if exchange.Network != signers.Network {
 		return fmt.Errorf("verify: %s is of network %s, and the ledger is of %s", o.fileToVerify, exchange.Network, signers.Network)
 	}
-	all, err := o.filterMessages(signers.Correspond(exchange), "the file has others")
+	correspondences, err := o.filterMessages(signers.Correspond(exchange), "the file has others")
 	if err != nil {
 		return err
 	}
-	return printMessages(cmd, all, exchange)
+	return printMessages(cmd, correspondences, exchange)
 }
 
-func printMessages(cmd *cobra.Command, all []*audit.Correspondence, exchange *audit.Exchange) error {
-	list, wrongCount, notAsked, parties := []correspondenceJSON{}, 0, map[string]bool{}, map[string]bool{}
-	for _, c := range all {
-		item := correspondenceOf(c)
+func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, exchange *audit.Exchange) error {
+	list, invalidCount, unreached, parties := []correspondenceJSON{}, 0, map[string]bool{}, map[string]bool{}
+	for _, c := range correspondences {
+		item := newCorrespondenceJSON(c)
 		if list = append(list, item); !item.OK {
-			wrongCount++
+			invalidCount++
 		}
 		parties[item.From], parties[item.To] = true, true
 		for _, institution := range c.NotAsked {
-			notAsked[institution] = true
+			unreached[institution] = true
 		}
 	}
 	err := emit(cmd, list, func(w io.Writer) {
@@ -203,28 +203,28 @@ func printMessages(cmd *cobra.Command, all []*audit.Correspondence, exchange *au
 		}
 		if len(list) == 0 {
 			fmt.Fprintln(w, "this node has no holds and no warnings; name a node of one of the two institutions with --endpoint")
-		} else if wrongCount == 0 && len(notAsked) == 0 {
-			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", summary(list))
+		} else if invalidCount == 0 && len(unreached) == 0 {
+			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(list))
 		}
 	})
-	for _, institution := range slices.Sorted(maps.Keys(notAsked)) {
+	for _, institution := range slices.Sorted(maps.Keys(unreached)) {
 		note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.WhyNot(institution))
 	}
-	notedNodes := map[string]bool{}
+	reportedNodes := map[string]bool{}
 	for _, r := range exchange.Readings {
-		if r.Error != "" && parties[r.Institution] && !notAsked[r.Institution] && !notedNodes[r.Node] {
-			notedNodes[r.Node] = true
+		if r.Error != "" && parties[r.Institution] && !unreached[r.Institution] && !reportedNodes[r.Node] {
+			reportedNodes[r.Node] = true
 			note(cmd, "%s of %s did not answer, and another node of it did: %s", r.Node, r.Institution, r.Error)
 		}
 	}
-	if wrongCount > 0 {
-		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or not proven; see the lines with WRONG", wrongCount, len(list)))
+	if invalidCount > 0 {
+		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or not proven; see the lines with WRONG", invalidCount, len(list)))
 	}
 	return err
 }
 
-// summary returns a text with the number of holds and warnings.
-func summary(list []correspondenceJSON) string {
+// correspondenceSummary returns the number of holds and warnings as text.
+func correspondenceSummary(list []correspondenceJSON) string {
 	holds := 0
 	for _, c := range list {
 		if c.What == "hold" {

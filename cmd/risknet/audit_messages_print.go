@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// correspondenceJSON has all messages of two institutions about one hold (a request not to pay out
-// the money of an order) or one warning of suspicious orders.
+// correspondenceJSON holds the messages that two institutions exchanged about one hold or one order
+// warning. A hold is a request not to pay out an order yet.
 type correspondenceJSON struct {
 	About          string               `json:"about"`
 	What           string               `json:"what"` // hold or warning
@@ -23,7 +23,7 @@ type correspondenceJSON struct {
 	Orders         []string             `json:"orders"`
 	RequestMissing bool                 `json:"request_missing,omitempty"`
 	BothSides      bool                 `json:"both_sides"`          // a node of each institution has answered
-	NotAsked       []string             `json:"not_asked,omitempty"` // institutions from whose nodes no answer came
+	NotAsked       []string             `json:"not_asked,omitempty"` // institutions whose nodes did not answer
 	Messages       []partnerMessageJSON `json:"messages"`
 	OK             bool                 `json:"ok"` // no error was found in the messages that were read
 
@@ -53,7 +53,7 @@ type partnerMessageJSON struct {
 	Error       string `json:"error,omitempty"`
 }
 
-func correspondenceOf(c *audit.Correspondence) correspondenceJSON {
+func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
 	out := correspondenceJSON{About: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.Whole(),
 		BothSides: len(c.NotAsked) == 0, NotAsked: c.NotAsked, OK: true}
 	out.From, out.To = c.Parties()
@@ -69,14 +69,14 @@ func correspondenceOf(c *audit.Correspondence) correspondenceJSON {
 		out.OK = false
 	}
 	for i := range c.Messages {
-		message := partnerMessageOf(&c.Messages[i])
+		message := newPartnerMessageJSON(&c.Messages[i])
 		out.OK = out.OK && message.Error == "" && message.MissingAt == ""
 		out.Messages = append(out.Messages, message)
 	}
 	return out
 }
 
-func partnerMessageOf(m *audit.ProvenMessage) partnerMessageJSON {
+func newPartnerMessageJSON(m *audit.ProvenMessage) partnerMessageJSON {
 	message := partnerMessageJSON{At: timeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: timeText(m.UntilMs), Ref: m.Reference,
 		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Words: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
 	if !m.Received.IsZero() {
@@ -110,8 +110,7 @@ func (c correspondenceJSON) print(w io.Writer) {
 	}
 }
 
-// firstMessageName returns the name of the message that begins the exchange: the request for a
-// hold, or the warning.
+// firstMessageName returns the name of the message that opens the exchange.
 func (c correspondenceJSON) firstMessageName() string {
 	if c.What == "hold" {
 		return "request"
@@ -119,7 +118,6 @@ func (c correspondenceJSON) firstMessageName() string {
 	return "warning"
 }
 
-// messageNames lists the names of the messages.
 func (c correspondenceJSON) messageNames() string {
 	var list []string
 	for _, m := range c.Messages {
@@ -128,7 +126,7 @@ func (c correspondenceJSON) messageNames() string {
 	return strings.Join(list, ", ")
 }
 
-// description describes a message, without the note that a person wrote.
+// description summarizes a message, leaving out the sender's note.
 func (m *partnerMessageJSON) description(currency string) string {
 	text := strings.ReplaceAll(m.What, "_", " ")
 	if m.Late {
@@ -164,7 +162,8 @@ func resultName(code uint32) string {
 	return ""
 }
 
-// proofText describes the signature and the receipt of a message, and names the side that lacks the message.
+// proofText describes a message's signature and receipt. If one side lacks the message, it says
+// which.
 func (m *partnerMessageJSON) proofText() string {
 	text := "signed by " + m.SignedBy
 	switch {

@@ -31,8 +31,7 @@ func (node *incompleteNode) ListMessages(context.Context, *apiv1.ListMessagesReq
 	return node.messages.Load(), nil
 }
 
-// serve starts the fake node at the address of a real node that was stopped. It uses the
-// certificate of that node.
+// serve starts the fake node with the address and certificate of a stopped real node.
 func (node *incompleteNode) serve(t *testing.T, n *testnet.PlannedNode) {
 	t.Helper()
 	cert, err := tls.LoadX509KeyPair(filepath.Join(n.Dir, "tls.pem"), filepath.Join(n.Dir, "tls.key"))
@@ -49,11 +48,10 @@ func (node *incompleteNode) serve(t *testing.T, n *testnet.PlannedNode) {
 	t.Cleanup(server.Stop)
 }
 
-// exchangeWarning makes member-1 warn member-2 about the order T-1, and returns the messages that both have
-// signed.
+// exchangeWarning makes member-1 warn member-2 about order T-1, and returns the signed messages.
 func exchangeWarning(ctx context.Context, t *testing.T, net *testnet.Local) (messages []*apiv1.KeptMessage) {
 	t.Helper()
-	clientOf := func(profile string) *client.Client {
+	newClient := func(profile string) *client.Client {
 		c, err := net.Client(profile, "")
 		if err != nil {
 			t.Fatal(err)
@@ -61,21 +59,21 @@ func exchangeWarning(ctx context.Context, t *testing.T, net *testnet.Local) (mes
 		t.Cleanup(c.Close)
 		return c
 	}
-	from, to := clientOf("member-1"), clientOf("member-2")
-	if _, err := from.SendWarning(ctx, &apiv1.SendWarningRequest{Partner: "member-2", Orders: []string{"T-1"}, Code: 12}); err != nil {
+	sender, receiver := newClient("member-1"), newClient("member-2")
+	if _, err := sender.SendWarning(ctx, &apiv1.SendWarningRequest{Partner: "member-2", Orders: []string{"T-1"}, Code: 12}); err != nil {
 		t.Fatal(err)
 	}
 	var id string
 	for id == "" && ctx.Err() == nil {
-		_ = to.Warnings(ctx, &apiv1.ListWarningsRequest{}, func(w *apiv1.OrderWarning) error { id = w.Id; return nil })
+		_ = receiver.Warnings(ctx, &apiv1.ListWarningsRequest{}, func(w *apiv1.OrderWarning) error { id = w.Id; return nil })
 		time.Sleep(10 * time.Millisecond)
 	}
-	if _, err := to.AnswerWarning(ctx, &apiv1.AnswerWarningRequest{Id: id, Answer: "done", Result: 3}); err != nil {
+	if _, err := receiver.AnswerWarning(ctx, &apiv1.AnswerWarningRequest{Id: id, Answer: "done", Result: 3}); err != nil {
 		t.Fatal(err)
 	}
 	for ctx.Err() == nil && (len(messages) < 2 || messages[len(messages)-1].Receipt == nil) {
 		messages = nil
-		_ = to.PartnerMessages(ctx, id, func(k *apiv1.KeptMessage) error { messages = append(messages, k); return nil })
+		_ = receiver.PartnerMessages(ctx, id, func(k *apiv1.KeptMessage) error { messages = append(messages, k); return nil })
 		time.Sleep(10 * time.Millisecond)
 	}
 	return messages
@@ -103,7 +101,7 @@ func TestAuditMessagesFailsIfOneSideLacksTheLastMessage(t *testing.T) {
 		return out.String(), err
 	}
 	if text, err := runAudit(wallet.API); err != nil || !strings.Contains(text, "about T-1: done\n") {
-		t.Fatalf("both sides have all messages, but the command fails: %v\n%s", err, text)
+		t.Fatalf("with all messages present: got %v, want success\n%s", err, text)
 	}
 	if err := net.Kill(acquirer.Name); err != nil {
 		t.Fatal(err)
@@ -113,7 +111,7 @@ func TestAuditMessagesFailsIfOneSideLacksTheLastMessage(t *testing.T) {
 	fakeNode.serve(t, &acquirer)
 	for _, endpoint := range []string{wallet.API, acquirer.API} {
 		if text, err := runAudit(endpoint); err == nil || !strings.Contains(text, "WRONG: member-2 lacks this message, and has signed it") {
-			t.Errorf("the acquirer lacks the last message, and the command does not say so: %v\n%s", err, text)
+			t.Errorf("got %v, want a report that the acquirer lacks the last message\n%s", err, text)
 		}
 	}
 

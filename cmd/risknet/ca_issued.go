@@ -19,21 +19,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// issuedDir returns the directory with a copy of each certificate that the CA has issued. It is beside the certificate
-// of the CA. The hub needs the copies to revoke the certificates of an institution that has left.
-func issuedDir(ca string) string { return filepath.Join(filepath.Dir(ca), "issued") }
+// issuedDir returns the directory, next to the CA certificate, that holds a copy of every issued
+// certificate. The hub needs the copies to revoke the certificates of an institution that leaves.
+func issuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile), "issued") }
 
 // saveIssued saves a copy of a certificate. If it fails, it only prints a warning, so that a CA on a read-only disk can
 // still issue certificates.
-func saveIssued(cmd *cobra.Command, ca string, text []byte) {
-	err := writeIssued(issuedDir(ca), text)
+func saveIssued(cmd *cobra.Command, caFile string, pemData []byte) {
+	err := writeIssued(issuedDir(caFile), pemData)
 	if err != nil {
 		note(cmd, "warning: no copy of this certificate was kept: %v; keep one yourself, because you need it to revoke the certificate when its holder leaves", err)
 	}
 }
 
-func writeIssued(dir string, text []byte) error {
-	cert, err := parseCertificate(text)
+func writeIssued(dir string, pemData []byte) error {
+	cert, err := parseCertificate(pemData)
 	if err != nil {
 		return err
 	}
@@ -45,33 +45,32 @@ func writeIssued(dir string, text []byte) error {
 		return err
 	}
 	// The first line lets people search the copies by name and date.
-	content := append([]byte(fmt.Sprintf("%s until %s\n", id, cert.NotAfter.UTC().Format(time.DateOnly))), text...)
+	content := append([]byte(fmt.Sprintf("%s until %s\n", id, cert.NotAfter.UTC().Format(time.DateOnly))), pemData...)
 	return durable.ReplaceFile(filepath.Join(dir, risk.Hash(node.FingerprintOf(cert)).String()+".pem"), content)
 }
 
-// issuedCertificate is a certificate that this CA has issued, read from the copy in issuedDir.
+// issuedCertificate is a certificate read from issuedDir.
 type issuedCertificate struct {
 	node.Identity
 	node.Fingerprint
 	cert *x509.Certificate
 }
 
-// readIssued returns the issued certificates of which there are copies beside the certificate of
-// the CA. It returns none if the directory does not exist.
-func readIssued(ca string) ([]issuedCertificate, error) {
-	files, err := os.ReadDir(issuedDir(ca))
+// readIssued returns the certificates in issuedDir, or nil if the directory does not exist.
+func readIssued(caFile string) ([]issuedCertificate, error) {
+	files, err := os.ReadDir(issuedDir(caFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	var list []issuedCertificate
+	var certs []issuedCertificate
 	for _, file := range files {
 		if filepath.Ext(file.Name()) != ".pem" {
 			continue
 		}
-		cert, err := readCertificate(filepath.Join(issuedDir(ca), file.Name()))
+		cert, err := readCertificate(filepath.Join(issuedDir(caFile), file.Name()))
 		if err != nil {
 			return nil, err
 		}
@@ -79,16 +78,16 @@ func readIssued(ca string) ([]issuedCertificate, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file.Name(), err)
 		}
-		list = append(list, issuedCertificate{id, node.FingerprintOf(cert), cert})
+		certs = append(certs, issuedCertificate{id, node.FingerprintOf(cert), cert})
 	}
-	return list, nil
+	return certs, nil
 }
 
-// findValid returns those certificates that nodes still accept. It leaves out a certificate that
-// has expired or was revoked, or that comes from a CA that was replaced.
-func findValid(cmd *cobra.Command, c *client.Client, list []issuedCertificate) ([]issuedCertificate, error) {
+// findValid returns the certificates that nodes still accept. It drops certificates that are
+// expired, revoked, or signed by a replaced CA.
+func findValid(cmd *cobra.Command, c *client.Client, certs []issuedCertificate) ([]issuedCertificate, error) {
 	config, err := c.Profile().TLS()
-	if err != nil || len(list) == 0 {
+	if err != nil || len(certs) == 0 {
 		return nil, err
 	}
 	revoked, err := c.Revocations(cmd.Context())
@@ -101,26 +100,26 @@ func findValid(cmd *cobra.Command, c *client.Client, list []issuedCertificate) (
 			revokedKeys[node.Fingerprint(r.Fingerprint)] = true
 		}
 	}
-	return slices.DeleteFunc(list, func(issued issuedCertificate) bool {
+	return slices.DeleteFunc(certs, func(issued issuedCertificate) bool {
 		_, err := issued.cert.Verify(x509.VerifyOptions{Roots: config.RootCAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 		return revokedKeys[issued.Fingerprint] || err != nil
 	}), nil
 }
 
 func readCertificate(file string) (*x509.Certificate, error) {
-	text, err := os.ReadFile(file)
+	pemData, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("%w; name a PEM file", err)
 	}
-	cert, err := parseCertificate(text)
+	cert, err := parseCertificate(pemData)
 	if err != nil {
 		return nil, fmt.Errorf("%s %w", file, err)
 	}
 	return cert, nil
 }
 
-func parseCertificate(text []byte) (*x509.Certificate, error) {
-	block, _ := pem.Decode(text)
+func parseCertificate(pemData []byte) (*x509.Certificate, error) {
+	block, _ := pem.Decode(pemData)
 	if block == nil || block.Type != "CERTIFICATE" {
 		return nil, errors.New("has no PEM certificate; name the right file")
 	}

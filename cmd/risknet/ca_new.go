@@ -47,8 +47,8 @@ commands.`,
 	return cmd
 }
 
-// newCA makes a CA for the same network as an old CA. It never overwrites the key of another CA,
-// because certificates of that CA may still be in use.
+// newCA creates a CA for the same network as the CA in oldFile. It never overwrites an existing
+// key, because certificates signed with it may still be in use.
 func newCA(oldFile, dir string, now time.Time) (newCAJSON, error) {
 	cert, err := readCertificate(oldFile)
 	if err != nil {

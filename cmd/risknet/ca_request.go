@@ -67,7 +67,7 @@ A node gets its key with node join.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.identity.Role, "role", node.RoleMember, strings.Join(requestedRoles, ", "))
+	flags.StringVar(&o.identity.Role, "role", node.RoleMember, strings.Join(requestableRoles, ", "))
 	flags.StringVar(&o.identity.Institution, "institution", "", "institution of the holder (required)")
 	flags.StringVar(&o.identity.Name, "name", "", "name of the program or person (required)")
 	flags.StringVar(&o.key, "key", "", "PEM `file` of an existing key (default: make a new one)")
@@ -75,13 +75,13 @@ A node gets its key with node join.`,
 	for _, name := range []string{"institution", "name", "out"} {
 		_ = cmd.MarkFlagRequired(name)
 	}
-	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(requestedRoles, cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(requestableRoles, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
-// requestedRoles are the roles of programs and persons. A node gets its certificate with an invitation
-// instead, which also proves to the node that it joins the right network.
-var requestedRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == node.RoleNode })
+// requestableRoles lists the roles of programs and people. Nodes get their certificates through an
+// invitation instead, which also proves that they are joining the right network.
+var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(role string) bool { return role == node.RoleNode })
 
 func (o *requestOptions) run() (certificateRequestJSON, error) {
 	out := certificateRequestJSON{Request: filepath.Join(o.out, "request.pem"), Key: o.key}
@@ -107,8 +107,8 @@ func (o *requestOptions) run() (certificateRequestJSON, error) {
 	return out, durable.Replacement{Mode: 0o644}.Write(out.Request, text)
 }
 
-// readKey reads the key in the file of --key, or makes a new key. It never overwrites a key,
-// because a certificate in use may belong to it.
+// readKey loads the --key file, or generates a new key. It never overwrites a key, which might
+// belong to a certificate in use.
 func (o *requestOptions) readKey(out *certificateRequestJSON) (crypto.Signer, error) {
 	if o.key != "" {
 		key, err := node.LoadTLSKey(o.key)
@@ -132,13 +132,13 @@ func (o *requestOptions) readKey(out *certificateRequestJSON) (crypto.Signer, er
 	return key, durable.ReplaceFile(out.Key, text)
 }
 
-// validateIdentity returns an error for an identity that a request for a certificate cannot have.
+// validateIdentity returns an error if id is not allowed in a certificate request.
 func validateIdentity(id node.Identity) error {
 	switch {
 	case id.Role == node.RoleNode:
 		return errors.New("role: a node gets its certificate with an invitation (node invite, node join), not with a request")
-	case !slices.Contains(requestedRoles, id.Role):
-		return fmt.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestedRoles, ", "))
+	case !slices.Contains(requestableRoles, id.Role):
+		return fmt.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestableRoles, ", "))
 	case !node.IsName(id.Institution):
 		return fmt.Errorf("institution: %q is not a name; use letters of any script, digits, dots, brackets, - and _", id.Institution)
 	case !node.IsName(id.Name):
@@ -147,8 +147,8 @@ func validateIdentity(id node.Identity) error {
 	return nil
 }
 
-// certifyRequest issues a certificate for the key in a request. The certificate has only the key and the confirmed
-// identity from the request, and no other data.
+// certifyRequest issues a certificate for a request. Only the key and the confirmed identity are
+// copied from the request.
 func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
 	if len(o.hosts) > 0 {
 		return issuedJSON{}, usagef("host: is for the certificate of a node, which needs no request")
@@ -175,7 +175,7 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 	}
 	cert, err := authority.Certify(request.Key, o.identity, nil, now)
 	if err == nil {
-		err = o.refuseRevoked(cmd, request.Fingerprint)
+		err = o.verifyNotRevoked(cmd, request.Fingerprint)
 	}
 	if err != nil {
 		return issuedJSON{}, err
@@ -183,10 +183,9 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 	return o.write(cmd, cert, nil, now)
 }
 
-// completeIdentity takes the identity for the certificate from the flags and the request. Either
-// can lack a field, but they must not contradict each other. The roles hub and auditor have access
-// to the data of every institution. So the flag --role must name these roles, even if the request
-// has them.
+// completeIdentity merges the identity from the flags with the identity from the request. Either
+// may omit a field, but they must not conflict. The hub and auditor roles can access every
+// institution's data, so they must be confirmed with --role.
 func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error {
 	hasRoleFlag := o.identity.Role != ""
 	for _, field := range []struct {
@@ -212,10 +211,10 @@ func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error 
 	return nil
 }
 
-// refuseRevoked returns an error if the key was revoked, because nodes would refuse its certificate. If there is a
-// profile, it reads the revoked keys from a node. The computer with the key of the CA may be offline, so it is no
-// error if no node answers.
-func (o *issueOptions) refuseRevoked(cmd *cobra.Command, key node.Fingerprint) error {
+// verifyNotRevoked returns an error if the key was revoked, since nodes would reject its
+// certificate. The check is best effort, because the CA's machine may be offline: it is skipped if
+// there is no profile or no node answers.
+func (o *issueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint) error {
 	if path, _ := cmd.Flags().GetString("profile"); path == "" {
 		return nil
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A report that names several identifiers makes one case, with a listing for each identifier. The
-// output shows a case once, with the kinds of its identifiers. The network does not know the
+// A report with several identifiers creates a case, with one listing per identifier. The output
+// shows each case once, with the kinds of its identifiers. The network does not know the
 // identifiers themselves.
 
-// identifierJSON is a listing about one identifier of a case.
+// identifierJSON is the listing for one identifier in a case.
 type identifierJSON struct {
 	Listing string `json:"listing"`
 	Kind    string `json:"kind"`
@@ -28,10 +28,10 @@ func identifiersOf(list []*apiv1.CaseListing) (identifiers []identifierJSON) {
 	return identifiers
 }
 
-// mergeCases makes the output show each case once. Listings has the listings of the identifier itself, and Around has
-// the listings of ranges and domains that contain the identifier. A case can be in both, for example if it names an
-// e-mail address and the domain of that address. mergeCases then removes the listing from Around, and adds the kind of
-// the removed listing to Matched.
+// mergeCases removes duplicate cases from the output. Listings holds exact matches, and Around
+// holds listings of enclosing ranges and domains. A case can appear in both, for example if it
+// lists an e-mail address and its domain. The duplicate is then removed from Around, and its kind
+// is added to Matched.
 func (out *getJSON) mergeCases() {
 	for i := range out.Listings {
 		l := &out.Listings[i]
@@ -55,11 +55,11 @@ func printCases(w io.Writer, listings []listingJSON) {
 			continue
 		}
 		fmt.Fprintf(w, inLocale("%s is one case of %s; matched: %s\n", "%s 属于同一案件，包含：%s；命中：%s\n"),
-			l.ID, kindList(kindsOf(l.Identifiers)), kindList(l.Matched))
+			l.ID, kindList(identifierKinds(l.Identifiers)), kindList(l.Matched))
 	}
 }
 
-func kindsOf(identifiers []identifierJSON) (kinds []string) {
+func identifierKinds(identifiers []identifierJSON) (kinds []string) {
 	for _, identifier := range identifiers {
 		kinds = append(kinds, identifier.Kind)
 	}
@@ -74,7 +74,7 @@ func kindList(names []string) string {
 	return strings.Join(texts, inLocale(", ", "、"))
 }
 
-// kindText returns the name of a kind in the language of the locale.
+// kindText returns the localized name of a kind.
 func kindText(name string) string {
 	kind, err := risk.ParseKind(name)
 	if err != nil {
@@ -83,8 +83,8 @@ func kindText(name string) string {
 	return inLocale(name, rules.KindInChinese(kind))
 }
 
-// matchedText returns a text with the identifiers of one case that the payment has too. The text is
-// empty if there are none.
+// matchedText lists the identifiers of a case that also appear in the payment. It returns "" if
+// there are none.
 func matchedText(matched []apiv1.AnswerMatched) string {
 	if len(matched) == 0 {
 		return ""
@@ -96,7 +96,7 @@ func matchedText(matched []apiv1.AnswerMatched) string {
 	return fmt.Sprintf(inLocale(" (one case, matched: %s)", "（同一案件，命中：%s）"), strings.Join(parts, inLocale(", ", "、")))
 }
 
-// subjectText names a subject by its role and kind, such as payee merchant.
+// subjectText formats a subject's role and kind, such as "payee merchant".
 func subjectText(roleName, kind string) string {
 	text := kindText(kind)
 	if role, err := risk.ParseRole(roleName); err == nil && role != risk.RoleOther {

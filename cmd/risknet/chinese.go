@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// chinese reports whether the locale is Chinese. Output for programs (-o json) and the first line of an
-// error are the same in any locale.
+// chinese reports whether the locale is Chinese. The locale never affects JSON output or the first
+// line of an error.
 func chinese() bool {
 	for _, name := range []string{"LC_ALL", "LC_MESSAGES", "LANG"} {
 		if value := os.Getenv(name); value != "" {
@@ -26,8 +26,8 @@ func chinese() bool {
 	return false
 }
 
-// inLocale returns the text in the language of the user. If there is no Chinese text, it returns
-// the English one.
+// inLocale returns the text in the user's language, falling back to English if chineseText is
+// empty.
 func inLocale(english, chineseText string) string {
 	if chineseText != "" && chinese() {
 		return chineseText
@@ -35,15 +35,15 @@ func inLocale(english, chineseText string) string {
 	return english
 }
 
-// headerInLocale returns the header of a table in the language of the user.
-func headerInLocale(english, chineseText table.Row) table.Row {
+// headerInLocale returns the table header in the user's language.
+func headerInLocale(english, chineseHeader table.Row) table.Row {
 	if chinese() {
-		return chineseText
+		return chineseHeader
 	}
 	return english
 }
 
-// adviceText returns an advice in its colour. In a Chinese locale, it adds the Chinese name.
+// adviceText colours the name of an advice. In a Chinese locale, it appends the translation.
 func adviceText(name string) string {
 	if advice, err := risk.ParseAdvice(name); err == nil && chinese() {
 		return fmt.Sprintf("%s（%s）", paint(name), advice.Chinese())
@@ -51,23 +51,22 @@ func adviceText(name string) string {
 	return paint(name)
 }
 
-// errorInChinese returns a Chinese text that is printed below an English error. The text is empty if there is no
-// translation.
+// errorInChinese returns the translation to print below an English error, or "" if there is none.
 func errorInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
-	ownText := bilingual.Chinese(err)
-	refused, wasRefused := errors.AsType[*client.RefusedError](err)
-	call, fromNode := errors.AsType[*client.CallError](err)
+	translation := bilingual.Chinese(err)
+	refusedErr, isRefused := errors.AsType[*client.RefusedError](err)
+	callErr, isCallError := errors.AsType[*client.CallError](err)
 	switch {
 	case errors.Is(err, context.Canceled):
 		return "已中断"
-	case ownText != "":
-		return ownText
+	case translation != "":
+		return translation
 	case isUsageError:
 		return usageInChinese(cmd, err.Error())
-	case wasRefused:
-		return "网络拒绝了该命令：" + client.RefusalInChinese(refused.Receipt.Result)
-	case fromNode:
-		return client.CallInChinese(call)
+	case isRefused:
+		return "网络拒绝了该命令：" + client.RefusalInChinese(refusedErr.Receipt.Result)
+	case isCallError:
+		return client.CallInChinese(callErr)
 	case errors.Is(err, os.ErrNotExist):
 		return "文件不存在：请检查文件名和当前目录"
 	case errors.Is(err, os.ErrPermission):

@@ -9,20 +9,19 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// printAlarms prints the alarms of all nodes. If several nodes have the same alarm, it prints the
-// alarm once, with the names of the nodes.
-func printAlarms(cmd *cobra.Command, list []*apiv1.StatusRow) {
-	if warning := severalLeadersWarning(list); warning != "" && !hasTwoNetworksAlarm(list) {
+// printAlarms prints each distinct alarm once, along with the nodes that raised it.
+func printAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
+	if warning := severalLeadersWarning(nodes); warning != "" && !hasTwoNetworksAlarm(nodes) {
 		note(cmd, "warning: %s", warning)
 	}
-	var alarms []string // each alarm once, in the order of the nodes
+	var alarms []string // in order of first appearance
 	nodesByAlarm := map[string][]string{}
-	for _, r := range list {
-		for _, alarm := range r.Alarms {
+	for _, row := range nodes {
+		for _, alarm := range row.Alarms {
 			if nodesByAlarm[alarm] == nil {
 				alarms = append(alarms, alarm)
 			}
-			nodesByAlarm[alarm] = append(nodesByAlarm[alarm], fmt.Sprintf("%s (%s)", r.Name, r.Institution))
+			nodesByAlarm[alarm] = append(nodesByAlarm[alarm], fmt.Sprintf("%s (%s)", row.Name, row.Institution))
 		}
 	}
 	for _, alarm := range alarms {

@@ -7,11 +7,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// severalLeadersWarning returns a warning if several nodes report that they are the leader, and
-// otherwise an empty text. For a moment, that also happens when the network changes its leader.
-func severalLeadersWarning(list []*apiv1.StatusRow) string {
+// severalLeadersWarning returns a warning if several nodes claim to be the leader, and ""
+// otherwise. This can also happen briefly during an election.
+func severalLeadersWarning(nodes []*apiv1.StatusRow) string {
 	var leaders []string
-	for _, r := range list {
+	for _, r := range nodes {
 		if r.Role == "leader" {
 			leaders = append(leaders, r.Name)
 		}
@@ -22,9 +22,9 @@ func severalLeadersWarning(list []*apiv1.StatusRow) string {
 	return strings.Join(leaders, " and ") + " lead at the same time. If that lasts longer than a few seconds, there are two networks under one name, and each lacks the commands of the other. Choose the network that goes on. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each, and start them"
 }
 
-// hasTwoNetworksAlarm reports whether a node's alarm already says that two networks have one name.
-func hasTwoNetworksAlarm(list []*apiv1.StatusRow) bool {
-	return slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool {
+// hasTwoNetworksAlarm reports whether some node has already raised the alarm about a split network.
+func hasTwoNetworksAlarm(nodes []*apiv1.StatusRow) bool {
+	return slices.ContainsFunc(nodes, func(r *apiv1.StatusRow) bool {
 		return slices.ContainsFunc(r.Alarms, func(alarm string) bool { return strings.Contains(alarm, "two networks run under one name") })
 	})
 }

@@ -45,8 +45,8 @@ channels. The number 04 means one type for merchants and another for persons, wh
 have the codes 1001 to 1099: write --code 1004, or --code-table person --code 04.`,
 		Example: "  risknet codes\n  risknet codes -o json | jq '.risk_types[] | select(.code == 12)'", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out := codesJSON{RiskTypes: codesOf(risk.RiskTypes()), HandlingResults: codesOf(risk.HandlingResults())}
-			for _, c := range codesOf(risk.PersonRiskTypes()) {
+			out := codesJSON{RiskTypes: newCodesJSON(risk.RiskTypes()), HandlingResults: newCodesJSON(risk.HandlingResults())}
+			for _, c := range newCodesJSON(risk.PersonRiskTypes()) {
 				out.PersonRiskTypes = append(out.PersonRiskTypes, personTypeJSON{c, risk.IsVictimType(c.Code)})
 			}
 			for _, c := range risk.SourceChannels() {
@@ -56,7 +56,7 @@ have the codes 1001 to 1099: write --code 1004, or --code-table person --code 04
 		}}
 }
 
-func codesOf(codes []risk.CodeName) (list []codeJSON) {
+func newCodesJSON(codes []risk.CodeName) (list []codeJSON) {
 	for _, c := range codes {
 		list = append(list, codeJSON{c.Code, c.English, c.Chinese})
 	}
@@ -68,15 +68,15 @@ func printCodes(w io.Writer, out codesJSON) {
 	for _, c := range out.PersonRiskTypes {
 		persons = append(persons, c.codeJSON)
 	}
-	for _, part := range []struct {
+	for _, section := range []struct {
 		title string
 		codes []codeJSON
 	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types of persons (--code)", persons}, {"Handling results (--handling)", out.HandlingResults}} {
 		var lines []table.Row
-		for _, c := range part.codes {
+		for _, c := range section.codes {
 			lines = append(lines, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})
 		}
-		fmt.Fprintln(w, part.title)
+		fmt.Fprintln(w, section.title)
 		printTable(w, table.Row{"code", "name", "中文"}, lines)
 		fmt.Fprintln(w)
 	}
@@ -88,7 +88,7 @@ func printCodes(w io.Writer, out codesJSON) {
 	printTable(w, table.Row{"code", "name", "中文"}, lines)
 }
 
-// explainCodes prints the names of risk codes below the table that shows the codes.
+// explainCodes prints a legend for the risk codes in a table.
 func explainCodes(w io.Writer, codes ...uint32) {
 	slices.Sort(codes)
 	for _, code := range slices.Compact(codes) {

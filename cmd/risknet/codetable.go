@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A user names a risk type by its name or its number. A number can mean one type for merchants and another type for
-// persons. With the flag --code-table, the user chooses between the two types.
+// A risk type is given by name or by number. The same number can mean different types for merchants
+// and for persons; --code-table selects which.
 
 const codeTableHelp = "table of risk types that numbers belong to: merchant or person (default merchant); see risknet codes"
 
@@ -34,8 +34,8 @@ func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	return table, nil
 }
 
-// codeTableQuestion returns a function that asks the user whether the numbers are risk types of
-// merchants or of persons. It returns nil if there is no terminal to ask.
+// codeTableQuestion returns a function that asks whether numbers are merchant or person risk types.
+// It returns nil if there is no terminal.
 func codeTableQuestion(cmd *cobra.Command) func(*client.AmbiguousTypeError) (risk.CodeTable, error) {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stderr) {
 		return nil
@@ -54,8 +54,8 @@ func codeTableQuestion(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ris
 	}
 }
 
-// askLine prints a question, and returns the answer that the user types, in lower case. It hides
-// the progress bar while the user types.
+// askLine prints a question and returns the user's answer in lower case. It hides the progress bar
+// in the meantime.
 func askLine(cmd *cobra.Command, question string, args ...any) (string, error) {
 	defer hideBar()()
 	fmt.Fprintf(cmd.ErrOrStderr(), question, args...)
@@ -72,8 +72,8 @@ func askLine(cmd *cobra.Command, question string, args ...any) (string, error) {
 	}
 }
 
-// riskTypeFlag is the value of a flag for a risk type: a number or a name. Its method Type
-// returns "uint32", because earlier releases accepted only numbers.
+// riskTypeFlag is a flag value that accepts a risk type's number or name. Type returns "uint32"
+// because earlier releases accepted only numbers.
 type riskTypeFlag struct{ text string }
 
 func (f *riskTypeFlag) Set(text string) error {
@@ -86,34 +86,33 @@ func (f *riskTypeFlag) Set(text string) error {
 func (f *riskTypeFlag) String() string { return f.text }
 func (f *riskTypeFlag) Type() string   { return "uint32" }
 
-// typeReader reads the risk types in requests to partners (other institutions). A number counts as
-// a risk type of merchants. But the user may mean the type with the same number in the table of
-// persons. If that type is for victims, the partner would take the victim for a suspect. So
-// typeReader then asks the user which table is meant, once for all requests.
-type typeReader struct {
+// riskTypeReader parses the risk types in requests to other institutions. By default, a number is a
+// merchant risk type. If the same number in the person table denotes a victim, that default could
+// make a victim look like a suspect. In that case the reader asks the user, once, which table to
+// use.
+type riskTypeReader struct {
 	cmd           *cobra.Command
 	table         risk.CodeTable
-	warnedNumbers []uint16 // numbers of which the user was warned
+	warnedNumbers []uint16 // numbers already warned about
 }
 
-func newTypeReader(cmd *cobra.Command) (*typeReader, error) {
+func newRiskTypeReader(cmd *cobra.Command) (*riskTypeReader, error) {
 	table, err := codeTableFlag(cmd)
-	return &typeReader{cmd: cmd, table: table}, err
+	return &riskTypeReader{cmd: cmd, table: table}, err
 }
 
-// read returns the code of a risk type that is given by number or name. It returns zero for an
-// empty text.
-func (t *typeReader) read(text string) (uint32, error) {
-	r := client.Report{CodeTable: t.table}
-	if err := r.Set("code", text); err != nil {
+// read returns the code for a risk type's number or name, or zero for "".
+func (t *riskTypeReader) read(text string) (uint32, error) {
+	report := client.Report{CodeTable: t.table}
+	if err := report.Set("code", text); err != nil {
 		return 0, err
 	}
-	ambiguousErr := r.AmbiguousType(risk.KindPerson) // the payee of an order can be a merchant or a person
+	ambiguousErr := report.AmbiguousType(risk.KindPerson) // the payee of an order can be a merchant or a person
 	if ambiguousErr == nil || !risk.IsVictimType(risk.PersonCodeOffset+ambiguousErr.Code) {
-		return uint32(r.Item.Code), nil
+		return uint32(report.Item.Code), nil
 	}
-	if askTable := codeTableQuestion(t.cmd); askTable != nil {
-		table, err := askTable(ambiguousErr)
+	if prompt := codeTableQuestion(t.cmd); prompt != nil {
+		table, err := prompt(ambiguousErr)
 		if err != nil {
 			return 0, err
 		}
@@ -124,11 +123,11 @@ func (t *typeReader) read(text string) (uint32, error) {
 		t.warnedNumbers = append(t.warnedNumbers, ambiguousErr.Code)
 		noteMerchantType(t.cmd, ambiguousErr.Code, "use --code-table person")
 	}
-	return uint32(r.Item.Code), nil
+	return uint32(report.Item.Code), nil
 }
 
-// replaceName replaces the name of a risk type in texts["code"] by the number of the type.
-func (t *typeReader) replaceName(texts fields.Texts) error {
+// replaceName replaces a risk type name in texts["code"] with its number.
+func (t *riskTypeReader) replaceName(texts fields.Texts) error {
 	code, err := t.read(texts["code"])
 	if err == nil && code != 0 {
 		texts["code"] = strconv.Itoa(int(code))
@@ -136,9 +135,8 @@ func (t *typeReader) replaceName(texts fields.Texts) error {
 	return err
 }
 
-// chooseCodeTable asks the user what the value of --code means, if all subjects are persons and the
-// value can be a risk type of persons. Without a terminal, it prints a warning, and the number
-// counts as a type of merchants.
+// chooseCodeTable asks which table --code refers to, if all subjects are persons and the code is
+// ambiguous. Without a terminal, it prints a warning and assumes the merchant table.
 func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	subjects, err := cmd.Flags().GetStringArray("subject")
 	if err != nil || len(subjects) == 0 {
@@ -152,39 +150,39 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	if ambiguousErr == nil {
 		return nil
 	}
-	askTable := codeTableQuestion(cmd)
-	if askTable == nil {
+	prompt := codeTableQuestion(cmd)
+	if prompt == nil {
 		noteMerchantType(cmd, ambiguousErr.Code, "use --code-table person")
 		return nil
 	}
-	if template.CodeTable, err = askTable(ambiguousErr); err != nil {
+	if template.CodeTable, err = prompt(ambiguousErr); err != nil {
 		return err
 	}
 	code, _ := cmd.Flags().GetString("code")
 	return template.Set("code", code)
 }
 
-// noteMerchantType warns that a number was read as a risk type of merchants, and says how to choose
-// the type of persons.
-func noteMerchantType(cmd *cobra.Command, code uint16, advice string) {
+// noteMerchantType warns that a number was read as a merchant risk type. The hint says how to
+// select the person table.
+func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
 	merchant, _ := risk.RiskTypeOf(code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + code)
-	note(cmd, "code %02d was read as a risk type of merchants: %s; for the risk type of persons (%s), %s", code, merchant.English, person.English, advice)
+	note(cmd, "code %02d was read as a risk type of merchants: %s; for the risk type of persons (%s), %s", code, merchant.English, person.English, hint)
 }
 
-// noteAmbiguousTypes warns of each number in an import that may have been meant as a risk type of
-// persons.
+// noteAmbiguousTypes warns about each imported number that may have been meant as a person risk
+// type.
 func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportResult) {
 	if result.Unsure == nil {
 		return
 	}
-	advice := "lift these listings and import again with --code-table person"
-	if dry, _ := cmd.Flags().GetBool("dry-run"); dry {
-		advice = "import with --code-table person"
+	hint := "lift these listings and import again with --code-table person"
+	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun {
+		hint = "import with --code-table person"
 	} else if path != "-" && cmd.Flags().Lookup("sync") != nil {
-		advice = "import the file again with --code-table person --sync, which also ends these listings"
+		hint = "import the file again with --code-table person --sync, which also ends these listings"
 	}
 	for _, code := range slices.Sorted(maps.Keys(result.Unsure.Records)) {
-		noteMerchantType(cmd, code, advice)
+		noteMerchantType(cmd, code, hint)
 	}
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The same number can mean a risk type of merchants and a risk type of persons. If a script reports
-// persons with such a number, the number still means the type of merchants, as in earlier releases,
-// but the command prints a warning.
+// A number can denote both a merchant and a person risk type. If a script reports persons with such
+// a number, the command must keep using the merchant type, as earlier releases did, and print a
+// warning.
 func TestFraudReportWarnsOfUnclearRiskType(t *testing.T) {
 	for _, test := range []struct {
 		args string
 		code uint16
-		want string // in the warning; empty for none
+		want string // substring of the warning; empty for none
 	}{
 		{"--subject payee.account --code 4", 4, "code 04 was read as a risk type of merchants: Selling stolen goods"},
 		{"--subject payee.merchant --subject payee.account --code 4", 4, ""},
@@ -32,10 +32,10 @@ func TestFraudReportWarnsOfUnclearRiskType(t *testing.T) {
 		}
 		template, err := reportTemplate(cmd, "")
 		if err != nil || template.Item.Code != test.code || test.want == "" != (output.Len() == 0) || !strings.Contains(output.String(), test.want) {
-			t.Errorf("%s: code %d, %q, %v; want code %d, %q", test.args, template.Item.Code, output.String(), err, test.code, test.want)
+			t.Errorf("%s: got code %d, %q, %v; want code %d, %q", test.args, template.Item.Code, output.String(), err, test.code, test.want)
 		}
 		if template.Body.Part != risk.PartSuspect {
-			t.Errorf("%s: the role is %s", test.args, template.Body.Part)
+			t.Errorf("%s: got role %s, want suspect", test.args, template.Body.Part)
 		}
 	}
 }

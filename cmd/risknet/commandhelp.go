@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-func init() { cobra.EnableCommandSorting = false } // the help shows commands in the order of commandMap
+func init() { cobra.EnableCommandSorting = false } // keep the order of commandMap in the help
 
-// Commands consist of a noun and a verb, such as `risknet hold list`. Each verb has an annotation with the roles that
-// use it. rolesNote is the key of this annotation.
-const rolesNote = "roles"
+// Commands consist of a noun and a verb, as in `risknet hold list`. rolesAnnotation is the key of
+// the annotation that lists the roles that use a verb.
+const rolesAnnotation = "roles"
 
 // addCommands adds the commands of commandMap. The help lists the commands for the profile's role first.
 func addCommands(root *cobra.Command) {
@@ -25,23 +25,23 @@ func addCommands(root *cobra.Command) {
 			cmd := entry.newCommand()
 			cmd.GroupID = group.title
 			for _, verb := range cmd.Commands() {
-				notes := map[string]string{rolesNote: entry.rolesOf(verb.Name())}
-				maps.Copy(notes, verb.Annotations)
-				verb.Annotations = notes
+				annotations := map[string]string{rolesAnnotation: entry.rolesForVerb(verb.Name())}
+				maps.Copy(annotations, verb.Annotations)
+				verb.Annotations = annotations
 			}
 			root.AddCommand(cmd)
 		}
 	}
 	root.ValidArgsFunction = keepOrder
-	root.InitDefaultHelpFlag() // otherwise `risknet --help --profile FILE` takes FILE for a command
-	help := root.HelpFunc()
+	root.InitDefaultHelpFlag() // or `--help --profile FILE` would treat FILE as a command
+	defaultHelp := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if role := profileRole(root); cmd == root {
 			sortGroups(root.Groups(), firstGroups[role])
 		} else if role != "" {
 			groupVerbs(cmd, role)
 		}
-		help(cmd, args)
+		defaultHelp(cmd, args)
 	})
 }
 
@@ -50,8 +50,8 @@ func keepOrder(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirec
 	return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 }
 
-// profileRole returns the role in the certificate of the profile. It returns an empty text if there
-// is no profile or if it cannot be read, because the help must work without one.
+// profileRole returns the role in the profile's certificate. It returns "" if the profile is
+// missing or unreadable, because help must work regardless.
 func profileRole(root *cobra.Command) string {
 	path, _ := root.PersistentFlags().GetString("profile")
 	if path == "" {
@@ -64,30 +64,30 @@ func profileRole(root *cobra.Command) string {
 	return profile.Role()
 }
 
-// sortGroups moves the groups that first names to the front, in the order of first.
-func sortGroups(groups []*cobra.Group, first []string) {
+// sortGroups moves the groups in firstIDs to the front, in that order.
+func sortGroups(groups []*cobra.Group, firstIDs []string) {
 	rank := func(g *cobra.Group) int {
-		if index := slices.Index(first, g.ID); index >= 0 {
+		if index := slices.Index(firstIDs, g.ID); index >= 0 {
 			return index
 		}
-		return len(first)
+		return len(firstIDs)
 	}
 	slices.SortStableFunc(groups, func(a, b *cobra.Group) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
-// groupVerbs changes the help of a noun for the role of the user. The verbs for this role come
-// first. All others follow under the title "For other roles".
+// groupVerbs splits a noun's help into the verbs for the user's role and a section "For other
+// roles".
 func groupVerbs(noun *cobra.Command, role string) {
-	ownGroup, otherGroup := &cobra.Group{ID: "own", Title: "Available Commands:"}, &cobra.Group{ID: "others", Title: "For other roles:"}
+	roleGroup, otherGroup := &cobra.Group{ID: "own", Title: "Available Commands:"}, &cobra.Group{ID: "others", Title: "For other roles:"}
 	used := map[*cobra.Group]bool{}
 	for _, verb := range noun.Commands() {
-		group := ownGroup
-		if roles, hasRoles := verb.Annotations[rolesNote]; hasRoles && !slices.Contains(strings.Fields(roles), role) {
+		group := roleGroup
+		if roles, hasRoles := verb.Annotations[rolesAnnotation]; hasRoles && !slices.Contains(strings.Fields(roles), role) {
 			group = otherGroup
 		}
 		verb.GroupID, used[group] = group.ID, true
 	}
-	for _, group := range []*cobra.Group{ownGroup, otherGroup} {
+	for _, group := range []*cobra.Group{roleGroup, otherGroup} {
 		if used[group] {
 			noun.AddGroup(group)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Titles of groups of commands in the help. For some roles, the help begins with one of these groups.
+// Titles of the command groups that firstGroups refers to.
 const (
 	listsTitle   = "Lists and complaints"
 	networkTitle = "Run the network"
@@ -17,8 +17,8 @@ const (
 	nodeTitle    = "Run a node"
 )
 
-// firstGroups has the groups with which the help begins, by role. The remaining groups keep the
-// order of commandMap, which is made for members.
+// firstGroups lists, by role, the groups shown at the top of the help. The other groups follow in
+// the order of commandMap, which suits members.
 var firstGroups = map[string][]string{
 	node.RoleHub:      {networkTitle, listsTitle},
 	node.RoleAuditor:  {verifyTitle},
@@ -31,15 +31,15 @@ type commandGroup struct {
 	commands []commandEntry
 }
 
-// A commandEntry makes the command for a noun, such as `risknet hold`. Each key of verbs is a list of roles, separated
-// by spaces. Its value is the list of the verbs that these roles use.
+// A commandEntry describes a noun command such as `risknet hold`. The verbs map goes from roles to
+// the verbs they use. Both keys and values are space-separated lists.
 type commandEntry struct {
 	newCommand func() *cobra.Command
 	verbs      map[string]string
 }
 
-// rolesOf returns the roles that use a verb.
-func (entry commandEntry) rolesOf(verb string) string {
+// rolesForVerb returns the roles that use a verb.
+func (entry commandEntry) rolesForVerb(verb string) string {
 	for roles, verbs := range entry.verbs {
 		if slices.Contains(strings.Fields(verbs), verb) {
 			return roles
@@ -54,7 +54,7 @@ func commandMap() []commandGroup {
 		hub            = node.RoleHub
 		member         = node.RoleMember
 		reportingRoles = hub + " " + member                       // institutions that report listings
-		ownNodeRoles   = reportingRoles + " " + node.RoleOperator // an operator may use only the nodes of its own institution
+		ownNodeRoles   = reportingRoles + " " + node.RoleOperator // operators may use only their institution's nodes
 		readingRoles   = reportingRoles + " " + node.RoleAuditor
 		allRoles       = readingRoles + " " + node.RoleOperator
 	)

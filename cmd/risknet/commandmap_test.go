@@ -15,24 +15,24 @@ import (
 func TestEachVerbHasItsRoles(t *testing.T) {
 	for _, group := range commandMap() {
 		for _, command := range group.commands {
-			cmd, count := command.newCommand(), 0
+			cmd, verbCount := command.newCommand(), 0
 			for _, verb := range cmd.Commands() {
-				if command.rolesOf(verb.Name()) == "" {
+				if command.rolesForVerb(verb.Name()) == "" {
 					t.Errorf("commandMap does not say which roles use %s", verb.CommandPath())
 				}
 			}
 			for _, verbs := range command.verbs {
-				count += len(strings.Fields(verbs))
+				verbCount += len(strings.Fields(verbs))
 			}
-			if count != len(cmd.Commands()) {
-				t.Errorf("commandMap names %d verbs of %s, which has %d", count, cmd.Name(), len(cmd.Commands()))
+			if verbCount != len(cmd.Commands()) {
+				t.Errorf("commandMap names %d verbs of %s, which has %d", verbCount, cmd.Name(), len(cmd.Commands()))
 			}
 		}
 	}
 }
 
-// helpOf returns the output of `risknet ARGS --help --profile PROFILE`.
-func helpOf(t *testing.T, profile string, args ...string) string {
+// runHelp returns the output of `risknet ARGS --help --profile PROFILE`.
+func runHelp(t *testing.T, profile string, args ...string) string {
 	t.Helper()
 	root, out := newRootCommand(), &bytes.Buffer{}
 	root.SetOut(out)
@@ -43,10 +43,10 @@ func helpOf(t *testing.T, profile string, args ...string) string {
 	return out.String()
 }
 
-// hasLinesInOrder reports whether a text has lines that begin with these texts, in this order.
-func hasLinesInOrder(text string, lines ...string) bool {
-	for _, line := range lines {
-		_, rest, found := strings.Cut("\n"+text, "\n"+line)
+// hasLinesInOrder reports whether text contains lines that start with the given prefixes, in order.
+func hasLinesInOrder(text string, prefixes ...string) bool {
+	for _, prefix := range prefixes {
+		_, rest, found := strings.Cut("\n"+text, "\n"+prefix)
 		if !found {
 			return false
 		}
@@ -65,7 +65,7 @@ func TestHelpBeginsWithCommandsOfTheProfilesRole(t *testing.T) {
 	if err := os.WriteFile(brokenProfile, []byte("endpoint: ["), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	defaultHelp := helpOf(t, "")
+	defaultHelp := runHelp(t, "")
 	for _, test := range []struct {
 		profile string
 		groups  []string
@@ -77,7 +77,7 @@ func TestHelpBeginsWithCommandsOfTheProfilesRole(t *testing.T) {
 		{plan.Profiles["hub"], []string{"Run the network:", "Lists and complaints:", "Payments:"}},
 		{plan.Profiles["auditor"], []string{"Verify:", "Payments:"}},
 	} {
-		got := helpOf(t, test.profile)
+		got := runHelp(t, test.profile)
 		if !hasLinesInOrder(got, test.groups...) {
 			t.Errorf("profile %s: the help should have %q in this order:\n%s", test.profile, test.groups, got)
 		}
@@ -85,13 +85,13 @@ func TestHelpBeginsWithCommandsOfTheProfilesRole(t *testing.T) {
 			t.Errorf("profile %s: the help has other lines than the help without a profile:\n%s", test.profile, got)
 		}
 	}
-	if got := helpOf(t, plan.Profiles["member-1"], "complaint"); !hasLinesInOrder(got, "Available Commands:", "  open", "  list", "For other roles:", "  take", "  decide") {
+	if got := runHelp(t, plan.Profiles["member-1"], "complaint"); !hasLinesInOrder(got, "Available Commands:", "  open", "  list", "For other roles:", "  take", "  decide") {
 		t.Errorf("a member's help of complaint:\n%s", got)
 	}
-	if got := helpOf(t, plan.Profiles["hub"], "complaint"); strings.Contains(got, "For other roles:") {
+	if got := runHelp(t, plan.Profiles["hub"], "complaint"); strings.Contains(got, "For other roles:") {
 		t.Errorf("the hub's help of complaint:\n%s", got)
 	}
-	if got := helpOf(t, plan.Profiles["auditor"], "hold"); strings.Contains(got, "Available Commands:") || !hasLinesInOrder(got, "For other roles:", "  ask") {
+	if got := runHelp(t, plan.Profiles["auditor"], "hold"); strings.Contains(got, "Available Commands:") || !hasLinesInOrder(got, "For other roles:", "  ask") {
 		t.Errorf("the auditor's help of hold:\n%s", got)
 	}
 }

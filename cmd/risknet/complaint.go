@@ -27,7 +27,7 @@ type complaintJSON struct {
 	Name     string              `json:"name,omitempty"` // name of the reporter; only the hub and the auditor know it
 	Ground   string              `json:"ground"`
 	State    string              `json:"state"`
-	Basis    string              `json:"basis,omitempty"` // why the reporter has confirmed the listing, such as identity_checked
+	Basis    string              `json:"basis,omitempty"` // grounds for confirming the listing, such as identity_checked
 	WaitsFor string              `json:"waits_for,omitempty"`
 	Due      string              `json:"due,omitempty"`
 	Ends     string              `json:"ends,omitempty"` // when the listing ends if its reporter never answers
@@ -44,14 +44,13 @@ type complaintStepJSON struct {
 	Sealed string         `json:"sealed,omitempty"` // why the text cannot be decrypted
 }
 
-func complaintOf(c *apiv1.Complaint, names knownNames) complaintJSON {
+func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
 	out := complaintJSON{ID: c.Id, Listing: c.Listing, Reporter: c.Reporter, Name: names[c.Reporter], Ground: c.Ground, State: c.State, Basis: c.Basis,
 		WaitsFor: c.WaitsFor, Due: apiv1.Moment(c.DueMs), Ends: apiv1.Moment(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
 	return out
 }
 
-// stateText returns the state of the complaint. If the reporter has confirmed the listing, the text
-// also has the reason for that.
+// stateText returns the complaint's state. For a confirmed listing, it includes the grounds.
 func (j *complaintJSON) stateText() string {
 	if j.State == risk.Confirmed.String() {
 		return j.State + " " + j.Basis
@@ -86,13 +85,13 @@ see all.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			var err error
-			in := &apiv1.ListComplaintsRequest{States: *states, Listing: *listing, Limit: *limit}
+			req := &apiv1.ListComplaintsRequest{States: *states, Listing: *listing, Limit: *limit}
 			switch {
 			case *reporter == "all" || *reporter == "" && (*listing != "" || c.Profile().Role() != "member"):
 			case *reporter == "":
-				in.Reporter, in.Passed = c.Profile().Reporter, true
+				req.Reporter, req.Passed = c.Profile().Reporter, true
 			default:
-				if in.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
+				if req.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
 					return err
 				}
 			}
@@ -101,10 +100,10 @@ see all.`,
 				return err
 			}
 			out, total := []complaintJSON{}, uint32(0)
-			if _, err := c.Complaints(cmd.Context(), in, func(page *apiv1.ListComplaintsResponse) error {
+			if _, err := c.Complaints(cmd.Context(), req, func(page *apiv1.ListComplaintsResponse) error {
 				total = page.Total
 				for _, item := range page.Complaints {
-					out = append(out, complaintOf(item, names))
+					out = append(out, newComplaintJSON(item, names))
 				}
 				return nil
 			}); err != nil {
@@ -166,7 +165,7 @@ receipt, and nothing else.`,
 			if err != nil {
 				return err
 			}
-			out := complaintOf(complaint, names)
+			out := newComplaintJSON(complaint, names)
 			out.addSteps(complaint, c.Profile())
 			return emit(cmd, out, out.print)
 		})
@@ -174,7 +173,7 @@ receipt, and nothing else.`,
 	return cmd
 }
 
-// receiptJSON is the information that the holder of a receipt may read.
+// receiptJSON is the part of a complaint that the holder of its receipt may see.
 type receiptJSON struct {
 	Ground   string `json:"ground"`
 	State    string `json:"state"`

@@ -27,11 +27,11 @@ type answeredComplaint struct {
 type answerCommand struct {
 	note    string
 	papers  []string
-	receipt string // receipt of a complaint that the hub has opened for this institution
+	receipt string // receipt of a complaint filed through the hub
 	answer  risk.ComplaintAnswer
 }
 
-func (o *answerCommand) flags(cmd *cobra.Command) {
+func (o *answerCommand) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.note, "note", "", "why; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
 	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
 }
@@ -42,7 +42,7 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		papers, err := papersOf(cmd, c, o.papers)
+		papers, err := hashPapers(cmd, c, o.papers)
 		if err != nil {
 			return err
 		}
@@ -55,13 +55,13 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 		if o.receipt != "" {
 			return o.sendToHub(cmd, c, signer, sealer, statement)
 		}
-		var list []client.Answering
+		var answers []client.Answering
 		for _, id := range ids {
 			complaint, err := c.Complaint(cmd.Context(), id.String(), 0)
 			if err != nil {
 				return fmt.Errorf("complaint %s: %w", id, err)
 			}
-			if file, _ := cmd.Flags().GetString("draft"); isOnNode(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
+			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
 				return usagef("draft: an auditor has to sign a decision about the hub's own listing, and cannot read drafts on the hub's node; name a file, and hand it over")
 			}
 			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
@@ -71,9 +71,9 @@ func (o *answerCommand) run(cmd *cobra.Command, args []string) error {
 			if err != nil {
 				return err
 			}
-			list = append(list, answer)
+			answers = append(answers, answer)
 		}
-		return sendAnswers(cmd, c, signer, list)
+		return sendAnswers(cmd, c, signer, answers)
 	})
 }
 
@@ -118,17 +118,17 @@ forwards your answer, and nobody else learns that it is yours.`,
 		Example: "  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --confirm facts_checked --note \"Three victims, see case 2026-17.\"\n" +
 			"  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --concede\n" +
 			"  risknet complaint answer --receipt 0b6d5c1e-8f2a4d7c-9e3b1a5f-60718293 --send-papers --paper lease.pdf"}
-	o.flags(cmd)
+	o.addFlags(cmd)
 	cmd.Flags().StringVar(&o.receipt, "receipt", "", "the `receipt` of a complaint that the hub has opened for you")
 	actByFlag := map[string]risk.ComplaintAct{"concede": risk.Concede, "ask-papers": risk.AskPapers, "send-papers": risk.SendPapers, "cancel": risk.Cancel}
 	usage := map[string]string{"concede": "the listing was wrong, and ends", "ask-papers": "ask for documents", "send-papers": "send the documents", "cancel": "withdraw the complaint"}
-	names := []string{"concede", "ask-papers", "send-papers", "cancel"}
-	for _, name := range names {
+	flagNames := []string{"concede", "ask-papers", "send-papers", "cancel"}
+	for _, name := range flagNames {
 		cmd.Flags().Bool(name, false, usage[name])
 	}
 	basis := cmd.Flags().String("confirm", "", "the listing is right, on this `basis`")
-	cmd.MarkFlagsMutuallyExclusive(append(names, "confirm")...)
-	cmd.MarkFlagsOneRequired(append(names, "confirm")...)
+	cmd.MarkFlagsMutuallyExclusive(append(flagNames, "confirm")...)
+	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (o.receipt == "") {
 			return bilingualUsage("请填写异议编号，或用 --receipt 填写一个受理编号", "ID: give the ids of complaints, or one receipt with --receipt")
@@ -141,7 +141,7 @@ forwards your answer, and nobody else learns that it is yours.`,
 			o.answer.Act, o.answer.Basis = risk.Confirm, parsed
 		}
 		for name, act := range actByFlag {
-			if set, _ := cmd.Flags().GetBool(name); set {
+			if isSet, _ := cmd.Flags().GetBool(name); isSet {
 				o.answer.Act = act
 			}
 		}
@@ -162,11 +162,11 @@ let the auditor sign it (risknet sign FILE), and send it (risknet draft send FIL
   --victim          the listing stays, and its subject is a victim, so payments are not stopped for it
   --overturn        the listing ends. This counts most against its reporter`,
 		Example: "  risknet --profile hub.yaml complaint decide 5a386e6b68a2007898b5d3ce4845ae65 --overturn --note \"The account was opened after the fraud.\"", Args: cobra.MinimumNArgs(1)}
-	o.flags(cmd)
+	o.addFlags(cmd)
 	uphold := cmd.Flags().Bool("uphold", false, "the listing stays")
 	overturn := cmd.Flags().Bool("overturn", false, "the listing ends")
 	cmd.Flags().Bool("victim", false, "the subject is a victim")
-	atMost := cmd.Flags().String("at-most", "", "the listing advises no more than this `advice`")
+	strictestAdvice := cmd.Flags().String("at-most", "", "the listing advises no more than this `advice`")
 	cmd.MarkFlagsMutuallyExclusive("uphold", "overturn", "victim", "at-most")
 	cmd.MarkFlagsOneRequired("uphold", "overturn", "victim", "at-most")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -178,9 +178,9 @@ let the auditor sign it (risknet sign FILE), and send it (risknet draft send FIL
 		default:
 			o.answer.Act = risk.Amend
 		}
-		if *atMost != "" {
+		if *strictestAdvice != "" {
 			var err error
-			if o.answer.AtMost, err = risk.ParseAdvice(*atMost); err != nil || o.answer.AtMost == risk.Deny {
+			if o.answer.AtMost, err = risk.ParseAdvice(*strictestAdvice); err != nil || o.answer.AtMost == risk.Deny {
 				return bilingualUsage("--at-most 只能是 allow、observe、step_up、limit、delay_settlement 或 hold_funds", "at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
 			}
 		}

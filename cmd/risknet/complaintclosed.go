@@ -32,21 +32,21 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 	removeAll := cmd.Flags().Bool("none", false, "remove all periods")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*removeAll {
-			return showClosed(cmd)
+			return showClosedPeriods(cmd)
 		}
-		p := &risk.SetClosedDays{Periods: []risk.ClosedPeriod{}}
+		params := &risk.SetClosedDays{Periods: []risk.ClosedPeriod{}}
 		for _, arg := range args {
 			period, err := parsePeriod(arg)
 			if err != nil {
 				return err
 			}
-			p.Periods = append(p.Periods, period)
+			params.Periods = append(params.Periods, period)
 		}
-		if last := len(p.Periods) - 1; last >= 0 && p.Periods[last].To <= wallclock.Now().UnixMilli() {
+		if last := len(params.Periods) - 1; last >= 0 && params.Periods[last].To <= wallclock.Now().UnixMilli() {
 			return bilingualUsage("%s 已经结束，请填写今后的日期", "period: %s is over; name future days", args[last])
 		}
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-			receipt, err := signer.Do(cmd.Context(), p, nil, nil)
+			receipt, err := signer.Do(cmd.Context(), params, nil, nil)
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 	return cmd
 }
 
-func showClosed(cmd *cobra.Command) error {
+func showClosedPeriods(cmd *cobra.Command) error {
 	return withNode(cmd, func(c *client.Client) error {
 		periods, err := closedPeriods(cmd, c)
 		if err != nil {

@@ -11,38 +11,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// cosigningAuditorKeys returns the auditor's keys that have to sign a decision about a complaint. For other
-// commands it returns none. It also returns none if keys of the hub sign instead: because --cosigner names keys
-// of the hub, because the draft is kept on the hub's node, or because there is no live auditor.
+// cosigningAuditorKeys returns the auditor keys that must cosign `complaint decide`. It returns nil
+// for other commands, and whenever hub keys cosign instead. That is the case if --cosigner
+// specifies hub keys, if the draft is stored on the hub's node, or if there is no active auditor.
 func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, error) {
 	if cmd.Name() != "decide" {
 		return nil, nil
 	}
-	list, err := c.Institutions(cmd.Context())
+	institutions, err := c.Institutions(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
-	keys, err := client.AuditorKeys(list, wallclock.Now())
+	keys, err := client.AuditorKeys(institutions, wallclock.Now())
 	if err != nil {
 		return nil, err
 	}
-	texts, _ := cmd.Flags().GetStringArray("cosigner")
-	var namedKeys []risk.ID
-	for _, text := range texts {
+	cosignerArgs, _ := cmd.Flags().GetStringArray("cosigner")
+	var requestedKeys []risk.ID
+	for _, text := range cosignerArgs {
 		id, err := parseKeyID(text)
 		if err != nil {
 			return nil, err
 		}
-		namedKeys = append(namedKeys, id)
+		requestedKeys = append(requestedKeys, id)
 	}
-	chosenKeys := slices.DeleteFunc(slices.Clone(keys), func(s risk.Signer) bool { return len(namedKeys) > 0 && !slices.Contains(namedKeys, s.Key) })
+	chosenKeys := slices.DeleteFunc(slices.Clone(keys), func(s risk.Signer) bool { return len(requestedKeys) > 0 && !slices.Contains(requestedKeys, s.Key) })
 	file, _ := cmd.Flags().GetString("draft")
 	switch {
-	case len(chosenKeys) == 0 || len(namedKeys) > len(chosenKeys) || len(namedKeys) == 0 && isOnNode(file):
+	case len(chosenKeys) == 0 || len(requestedKeys) > len(chosenKeys) || len(requestedKeys) == 0 && isNodeDraft(file):
 		return nil, nil // the cosigners are keys of the hub
-	case isOnNode(file):
+	case isNodeDraft(file):
 		return nil, usagef("draft: the hub's node shows drafts only to holders of its keys, and not to an auditor; name a file, and hand it over")
-	case len(namedKeys) == 0 && len(chosenKeys) > 1:
+	case len(requestedKeys) == 0 && len(chosenKeys) > 1:
 		var ids []risk.ID
 		for _, s := range chosenKeys {
 			ids = append(ids, s.Key)

@@ -19,7 +19,7 @@ type erasedTextsJSON struct {
 	Size       uint64   `json:"size"`
 }
 
-// eraseCommand has the flags of the command `risknet complaint erase`.
+// eraseCommand holds the flags of `risknet complaint erase`.
 type eraseCommand struct {
 	ids                  *listingIDFlags
 	listings, complaints []string
@@ -57,7 +57,7 @@ func (o *eraseCommand) run(cmd *cobra.Command) error {
 				return err
 			}
 		}
-		out, err := erase(cmd, signer, records)
+		out, err := sendErasures(cmd, signer, records)
 		if err != nil {
 			return err
 		}
@@ -77,13 +77,12 @@ func (o *eraseCommand) run(cmd *cobra.Command) error {
 	})
 }
 
-// collectIDs reads ids of complaints and listings from the flags, the arguments and the file. If a
-// record of the file has both the id of a complaint and the id of its listing, only the complaint is
-// erased.
+// collectIDs gathers complaint and listing ids from the flags, the arguments and the file. If a
+// record in the file contains both kinds of id, only the complaint is erased.
 func (o *eraseCommand) collectIDs(cmd *cobra.Command) (records risk.Erase, err error) {
-	var givenIDs []givenID
+	var inputIDs []inputID
 	if len(o.complaints) == 0 || len(o.listings) > 0 || o.ids.file != "" {
-		if givenIDs, err = readIDs(cmd, o.listings, o.ids.file, "id", "complaint", "complaints", "listing", "listings"); err != nil {
+		if inputIDs, err = readIDs(cmd, o.listings, o.ids.file, "id", "complaint", "complaints", "listing", "listings"); err != nil {
 			return records, err
 		}
 	}
@@ -94,12 +93,12 @@ func (o *eraseCommand) collectIDs(cmd *cobra.Command) (records risk.Erase, err e
 		}
 		records.Complaints = append(records.Complaints, id)
 	}
-	added := map[string]bool{}
-	for _, given := range givenIDs {
-		if added[given.text] {
+	seen := map[string]bool{}
+	for _, given := range inputIDs {
+		if seen[given.text] {
 			continue
 		}
-		added[given.text] = true
+		seen[given.text] = true
 		if id, err := risk.ParseID(given.text); err == nil {
 			records.Complaints = append(records.Complaints, id)
 			continue
@@ -113,42 +112,42 @@ func (o *eraseCommand) collectIDs(cmd *cobra.Command) (records risk.Erase, err e
 	return records, nil
 }
 
-// erase sends the ids to the network, in several commands if there are too many for one. After an
-// error, the user can run the command again, because erasing the same record twice is no error.
-func erase(cmd *cobra.Command, signer *client.Author, records risk.Erase) (*erasedTextsJSON, error) {
+// sendErasures erases the records, using several commands if necessary. Erasing is idempotent, so
+// the user can rerun the command after an error.
+func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase) (*erasedTextsJSON, error) {
 	out := &erasedTextsJSON{Listings: []string{}, Complaints: []string{}}
 	var draftedErr error
 	for len(records.Listings)+len(records.Complaints) > 0 {
-		part := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}
-		records.Listings, records.Complaints = records.Listings[len(part.Listings):], records.Complaints[len(part.Complaints):]
-		receipt, err := signer.Do(cmd.Context(), part, nil, nil)
+		batch := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}
+		records.Listings, records.Complaints = records.Listings[len(batch.Listings):], records.Complaints[len(batch.Complaints):]
+		receipt, err := signer.Do(cmd.Context(), batch, nil, nil)
 		if _, ok := errors.AsType[*client.DraftedError](err); ok {
-			draftedErr = err // the last error has a draft with all commands
+			draftedErr = err // the last error carries a draft of all commands
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		var names []string
-		for _, id := range part.Listings {
-			names = append(names, id.String())
+		var batchIDs []string
+		for _, id := range batch.Listings {
+			batchIDs = append(batchIDs, id.String())
 		}
-		for _, id := range part.Complaints {
-			names = append(names, id.String())
+		for _, id := range batch.Complaints {
+			batchIDs = append(batchIDs, id.String())
 		}
 		out.Size = receipt.Leaf + 1
-		if len(receipt.Outcomes) != len(names) {
+		if len(receipt.Outcomes) != len(batchIDs) {
 			return nil, bilingual.Errorf("命令已写入账本（第 %d 条），但节点为 %[3]d 条记录返回了 %[2]d 个结果：请升级节点后重新执行",
-				"receipt: the command is in the ledger at leaf %d, but the node gave %d outcomes for %d records; update the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(names))
+				"receipt: the command is in the ledger at leaf %d, but the node gave %d outcomes for %d records; update the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
 		}
 		for i, outcome := range receipt.Outcomes {
 			switch {
 			case outcome.Status == risk.Refused.String() && outcome.Refusal != risk.NothingToDo.String():
-				out.Refused = append(out.Refused, names[i]+": "+outcome.Refusal)
-			case i < len(part.Listings):
-				out.Listings = append(out.Listings, names[i])
+				out.Refused = append(out.Refused, batchIDs[i]+": "+outcome.Refusal)
+			case i < len(batch.Listings):
+				out.Listings = append(out.Listings, batchIDs[i])
 			default:
-				out.Complaints = append(out.Complaints, names[i])
+				out.Complaints = append(out.Complaints, batchIDs[i])
 			}
 		}
 	}

@@ -20,7 +20,7 @@ import (
 type openedComplaintsJSON struct {
 	Complaints []openedComplaint `json:"complaints"`
 	Request    string            `json:"request,omitempty"` // name of the file with the request for the hub
-	Passed     string            `json:"passed,omitempty"`  // node of the hub that keeps the complaints
+	Passed     string            `json:"passed,omitempty"`  // hub node that stores the complaints
 	Size       uint64            `json:"size,omitempty"`
 }
 
@@ -36,8 +36,8 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *listingIDFlags
-	readersWithoutKey               []string // reporting ids of institutions without a key to decrypt the texts
-	hasNamedAuditors                bool     // the note about auditors was printed
+	readersWithoutKey               []string // reporting ids of institutions with no decryption key
+	printedAuditorNote              bool
 }
 
 func newComplaintOpenCommand() *cobra.Command {
@@ -95,26 +95,26 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		if o.request != "" {
-			if len(ids) > complaintsAtOnce {
-				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file holds %d complaints; name fewer listings, or leave out --request", complaintsAtOnce)
+			if len(ids) > maxComplaintsPerBatch {
+				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file holds %d complaints; name fewer listings, or leave out --request", maxComplaintsPerBatch)
 			}
-			list, err := o.newComplaints(cmd, c, ground, ids)
-			out := openedComplaintsJSON{Complaints: complaintRows(list)}
-			if err != nil || len(client.AcceptableComplaints(list)) == 0 {
+			complaints, err := o.newComplaints(cmd, c, ground, ids)
+			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
+			if err != nil || len(client.AcceptableComplaints(complaints)) == 0 {
 				return errors.Join(err, out.refusalError())
 			}
-			return o.writeRequest(cmd, c, signer, client.AcceptableComplaints(list), out)
+			return o.writeRequest(cmd, c, signer, client.AcceptableComplaints(complaints), out)
 		}
 		return o.openComplaints(cmd, c, signer, ground, ids)
 	})
 }
 
-// complaintsAtOnce is the number of complaints that fit into one command or request, even if each
-// has the longest text. A request has the texts as base64, which makes them a third longer.
-const complaintsAtOnce = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxWordsBytes + 256)
+// maxComplaintsPerBatch is how many complaints of maximum length fit in one command or request. The
+// factor 3/4 accounts for base64 encoding.
+const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxWordsBytes + 256)
 
-// openComplaints sends the complaints. If an error interrupts it, it still prints the receipts of the complaints that
-// were opened before.
+// openComplaints sends the complaints in batches. After an error, it still prints the receipts of
+// earlier batches.
 func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author, ground risk.Ground, ids []risk.ListingID) error {
 	if len(ids) > 1 {
 		if _, err := c.ReportersOf(cmd.Context(), ids...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -123,16 +123,16 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	}
 	result := openedComplaintsJSON{}
 	var sendErr error
-	for batch := range slices.Chunk(ids, complaintsAtOnce) {
+	for batch := range slices.Chunk(ids, maxComplaintsPerBatch) {
 		node, size := "", uint64(0)
-		list, err := o.newComplaints(cmd, c, ground, batch)
+		complaints, err := o.newComplaints(cmd, c, ground, batch)
 		if err == nil {
-			node, size, err = client.FileComplaints(cmd.Context(), c, signer, list, o.isOwn)
+			node, size, err = client.FileComplaints(cmd.Context(), c, signer, complaints, o.isOwn)
 		}
 		if sendErr = err; err != nil {
 			break
 		}
-		result.Complaints, result.Passed, result.Size = append(result.Complaints, complaintRows(list)...), cmp.Or(node, result.Passed), max(size, result.Size)
+		result.Complaints, result.Passed, result.Size = append(result.Complaints, complaintRows(complaints)...), cmp.Or(node, result.Passed), max(size, result.Size)
 	}
 	if sendErr != nil && len(result.Complaints) == 0 {
 		return sendErr
@@ -167,7 +167,7 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 // newComplaints creates the complaints, and encrypts their texts for the institutions that may read
 // them. It does not check whether the network will accept the complaints.
 func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Client, ground risk.Ground, ids []risk.ListingID) ([]client.Objection, error) {
-	papers, err := papersOf(cmd, c, o.papers)
+	papers, err := hashPapers(cmd, c, o.papers)
 	if err != nil {
 		return nil, err
 	}
@@ -175,8 +175,8 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 	if err != nil {
 		return nil, err
 	}
-	if !o.hasNamedAuditors {
-		o.hasNamedAuditors = true
+	if !o.printedAuditorNote {
+		o.printedAuditorNote = true
 		noteAuditors(cmd, sealer, client.Words{Text: o.note, Papers: papers})
 	}
 	return sealer.Object(ids, ground, client.Words{Text: o.note, Papers: papers}, func(reporter string) {
@@ -187,9 +187,9 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 	})
 }
 
-// complaintRows converts complaints to rows of the output. A complaint that was not sent has no id.
-func complaintRows(list []client.Objection) (out []openedComplaint) {
-	for _, complaint := range list {
+// complaintRows converts complaints to output rows. Unsent complaints have no id.
+func complaintRows(complaints []client.Objection) (out []openedComplaint) {
+	for _, complaint := range complaints {
 		row := openedComplaint{Receipt: complaint.Receipt, Listing: complaint.Listing.String(), Refusal: complaint.Refusal}
 		if !complaint.Complaint.IsZero() {
 			row.ID = complaint.Complaint.String()
@@ -199,9 +199,9 @@ func complaintRows(list []client.Objection) (out []openedComplaint) {
 	return out
 }
 
-// papersOf returns the name and the hash of each file that supports a complaint. The files themselves
-// are not sent.
-func papersOf(cmd *cobra.Command, c *client.Client, files []string) (papers []client.Paper, err error) {
+// hashPapers returns the name and hash of each supporting document. The files themselves are not
+// sent.
+func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []client.Paper, err error) {
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
@@ -219,15 +219,15 @@ func papersOf(cmd *cobra.Command, c *client.Client, files []string) (papers []cl
 	return papers, nil
 }
 
-// noteAuditors tells the author of a text that auditors can read it.
-func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, words client.Words) {
-	if len(sealer.Auditors) > 0 && (words.Text != "" || len(words.Papers) > 0) {
+// noteAuditors warns the user that auditors can read the text.
+func noteAuditors(cmd *cobra.Command, sealer *client.Sealer, content client.Words) {
+	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
 		note(cmd, inLocale("the auditor can read the text, too (%s)", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
 	}
 }
 
-// noteMissingKey returns a function that prints a warning about an institution without a sealing key. The texts of
-// complaints are encrypted for these keys, so the institution cannot read them.
+// noteMissingKey returns a function that warns that an institution cannot read complaint texts,
+// because it has no encryption (sealing) key.
 func noteMissingKey(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
 	return func(reporter string) {
 		switch reporter {
@@ -241,10 +241,10 @@ func noteMissingKey(cmd *cobra.Command, sealer *client.Sealer) func(reporter str
 	}
 }
 
-// writeRequest saves the complaints in a file that the user gives to the hub. It is used if the
-// complaints cannot reach the hub through nodes.
-func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client, signer *client.Author, list []client.Complaining, out openedComplaintsJSON) error {
-	text, err := json.MarshalIndent(client.RequestOf(signer.Network, c.Profile().Reporter, list), "", "  ")
+// writeRequest saves the complaints to a file for the user to hand to the hub, as an alternative to
+// sending them through nodes.
+func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.Complaining, out openedComplaintsJSON) error {
+	text, err := json.MarshalIndent(client.RequestOf(signer.Network, c.Profile().Reporter, complaints), "", "  ")
 	if err != nil {
 		return err
 	}
@@ -263,24 +263,24 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 	})
 }
 
-// refusalError returns an error if the network has refused any of the complaints.
+// refusalError returns an error if the network refused any complaint.
 func (j *openedComplaintsJSON) refusalError() error {
-	refused, first := 0, openedComplaint{}
+	refusedCount, firstRefused := 0, openedComplaint{}
 	for _, complaint := range j.Complaints {
 		if complaint.Refusal == "" {
 			continue
 		}
-		if refused++; refused == 1 {
-			first = complaint
+		if refusedCount++; refusedCount == 1 {
+			firstRefused = complaint
 		}
 	}
-	switch refused {
+	switch refusedCount {
 	case 0:
 		return nil
 	case len(j.Complaints):
-		return fmt.Errorf("no complaint was opened: listing %s: %s", first.Listing, explainComplaintRefusal(first.Refusal))
+		return fmt.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 	}
-	return fmt.Errorf("not opened: %s of %s; the first is about listing %s: %s", formatCount(refused), countText(len(j.Complaints), "complaint"), first.Listing, explainComplaintRefusal(first.Refusal))
+	return fmt.Errorf("not opened: %s of %s; the first is about listing %s: %s", formatCount(refusedCount), countText(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {

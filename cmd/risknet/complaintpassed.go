@@ -27,12 +27,11 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 
 type passedAnswerJSON struct {
 	Complaint string `json:"complaint"`
-	Passed    string `json:"passed"` // node of the hub that keeps the answer
+	Passed    string `json:"passed"` // hub node that stores the answer
 }
 
-// sendToHub sends an answer to a complaint that the hub has opened for this institution. The answer
-// goes to the hub, because the network accepts it only from the institution that has opened the
-// complaint.
+// sendToHub asks the hub to forward an answer to a complaint that the hub filed for this
+// institution. The network accepts such answers only from the filer.
 func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.Words) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")
@@ -50,14 +49,14 @@ func (o *answerCommand) sendToHub(cmd *cobra.Command, c *client.Client, signer *
 	})
 }
 
-// takenComplaintsJSON has the results of the complaints and answers that institutions have passed to the hub.
+// takenComplaintsJSON holds the results of the complaints and answers that the hub filed for other
+// institutions.
 type takenComplaintsJSON struct {
 	openedComplaintsJSON
 	Answers []answeredComplaint `json:"answers,omitempty"`
 }
 
-// An institution can pass a request with complaints and answers to the hub. sendRequest sends them to the network in
-// the name of the hub.
+// sendRequest submits the complaints and answers in an institution's request, signed by the hub.
 func (t *takenComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
 	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.Size)

@@ -13,12 +13,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// textSharer encrypts the texts of complaints again, for further readers or for newer keys.
+// textSharer re-encrypts complaint texts for additional readers or newer keys.
 type textSharer struct {
 	*client.Sealer
 	client             *client.Client
 	readers            []string // reporting ids of the institutions in --with
-	undecryptableCount int      // number of complaints whose texts the profile cannot decrypt
+	undecryptableCount int      // complaints that the profile cannot decrypt
 }
 
 func newComplaintShareCommand() *cobra.Command {
@@ -41,17 +41,17 @@ when they were written, or an institution that has lost its key.`,
 			if err != nil {
 				return err
 			}
-			list, err := sharer.prepareShares(cmd, args)
+			answers, err := sharer.prepareShares(cmd, args)
 			if err != nil {
 				return err
 			}
 			if sharer.undecryptableCount > 0 {
 				note(cmd, "%s texts that no key of your profile decrypts: keep older keys in sealing_keys until this is done, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
 			}
-			if len(list) == 0 && sharer.undecryptableCount > 0 {
+			if len(answers) == 0 && sharer.undecryptableCount > 0 {
 				return errors.New("nothing was shared")
 			}
-			return sendAnswers(cmd, c, signer, list)
+			return sendAnswers(cmd, c, signer, answers)
 		})
 	}
 	return cmd
@@ -85,11 +85,11 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	return sharer, nil
 }
 
-// prepareShares encrypts the texts of the complaints with the ids in args again. Without ids, it
-// does so for all open complaints whose texts the newest key of the institution cannot decrypt yet.
-func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (list []client.Answering, err error) {
-	isAll := len(args) == 0
-	if isAll {
+// prepareShares re-encrypts the texts of the complaints in args. If args is empty, it selects every
+// open complaint that the institution's newest key cannot decrypt yet.
+func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (answers []client.Answering, err error) {
+	selectAll := len(args) == 0
+	if selectAll {
 		if args, err = s.findOpenComplaints(cmd); err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (list []cl
 		if err != nil {
 			return nil, fmt.Errorf("complaint %s: %w", id, err)
 		}
-		if isAll {
+		if selectAll {
 			lacksKey, isUndecryptable, err := s.client.Profile().KeyLacks(complaint, s.Key(s.Own))
 			if err != nil {
 				return nil, err
@@ -119,9 +119,9 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (list []cl
 		if err != nil {
 			return nil, fmt.Errorf("complaint %s: %w", id, err)
 		}
-		list = append(list, answer)
+		answers = append(answers, answer)
 	}
-	return list, nil
+	return answers, nil
 }
 
 // findOpenComplaints returns the ids of the open complaints whose texts the institution may share.
@@ -138,34 +138,34 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 }
 
 // sendAnswers sends answers to complaints, and prints the result for each complaint.
-func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, list []client.Answering) error {
-	acts, size, err := client.SendActs(cmd.Context(), sender, list...)
+func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.Answering) error {
+	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {
 		return err
 	}
-	out, refused := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
+	out, refusedCount := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
 	var holdsErr error // after an error, the node is not asked about further complaints
 	for _, act := range acts {
 		answer := answeredComplaint{ID: act.Complaint.String(), Refusal: act.Refusal}
 		if answer.Refusal != "" {
-			refused++
+			refusedCount++
 		} else if current, err := c.Complaint(cmd.Context(), answer.ID, size); err == nil {
 			answer.State = current.State
 		}
-		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(list, func(a client.Answering) bool { return a.Act == risk.Concede }) {
+		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(answers, func(a client.Answering) bool { return a.Act == risk.Concede }) {
 			answer.Holds, holdsErr = withdrawConcededHolds(cmd, c, answer.ID)
 		}
 		out.Complaints = append(out.Complaints, answer)
 	}
 	if err := emit(cmd, out, func(w io.Writer) {
-		if out.print(w); len(list) == 0 {
+		if out.print(w); len(answers) == 0 {
 			fmt.Fprintln(w, "your newest key already decrypts the texts of all open complaints")
 		}
 	}); err != nil {
 		return err
 	}
-	if refused > 0 {
-		return fmt.Errorf("%d of %d were refused", refused, len(list))
+	if refusedCount > 0 {
+		return fmt.Errorf("%d of %d were refused", refusedCount, len(answers))
 	}
 	return nil
 }

@@ -46,13 +46,13 @@ JSON: {"link", "pages": [PATH of each in the menu]}, before the console serves.`
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			profile, _ := cmd.Flags().GetString("profile")
-			pages, listener, err := newConsole(cmd.Context(), c, profile)
+			server, listener, err := newConsole(cmd.Context(), c, profile)
 			if err != nil {
 				return err
 			}
 			defer listener.Close()
-			link := pages.Link(page)
-			if err := emit(cmd, consoleJSON{link, pages.Pages()}, func(w io.Writer) {
+			link := server.Link(page)
+			if err := emit(cmd, consoleJSON{link, server.Pages()}, func(w io.Writer) {
 				fmt.Fprintf(w, inLocale("The console is open until you press Ctrl-C. This link works once:\n%s\n", "控制台已启动，按 Ctrl-C 结束。以下链接只能使用一次：\n%s\n"), link)
 			}); err != nil {
 				return err
@@ -62,26 +62,25 @@ JSON: {"link", "pages": [PATH of each in the menu]}, before the console serves.`
 					note(cmd, "no browser could be started (%v); open the link yourself", err)
 				}
 			}
-			return pages.Serve(cmd.Context(), listener)
+			return server.Serve(cmd.Context(), listener)
 		})
 	}
 	return cmd
 }
 
-// newConsole makes a console for the person at this computer. It also returns a listener, on which the caller must
-// serve the console. Only programs on this computer can connect to the listener.
+// newConsole returns a console and the loopback listener on which the caller must serve it.
 func newConsole(ctx context.Context, c *client.Client, profile string) (*console.Console, net.Listener, error) {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, nil, fmt.Errorf("console: no port is free on 127.0.0.1: %w", err)
 	}
-	pages := console.New(c, listener.Addr().String(), filepath.Dir(profile))
-	pages.ProfileIs(profile)
-	pages.PersonIs(os.Getenv("USER"))
-	return pages, listener, nil
+	server := console.New(c, listener.Addr().String(), filepath.Dir(profile))
+	server.ProfileIs(profile)
+	server.PersonIs(os.Getenv("USER"))
+	return server, listener, nil
 }
 
-// openBrowser opens a link in the user's default browser. It does not wait until the browser has opened.
+// openBrowser opens a link in the default browser without waiting for it.
 func openBrowser(link string) error {
 	name, args := "xdg-open", []string{link}
 	switch runtime.GOOS {

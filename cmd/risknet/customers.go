@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// customerFile has the flags for reading a file of the institution's own customers.
+// customerFile holds the flags for reading a file of the institution's customers.
 type customerFile struct {
 	kind  *string
 	table *tableFlags
@@ -34,20 +34,20 @@ func (f *customerFile) kindOrDefault() (risk.Kind, error) {
 	return parseKind(cmp.Or(*f.kind, risk.KindMerchant.String()))
 }
 
-// customerList has the customers in a file. Their identifiers stay on this computer, and nodes get
-// only tokens.
+// customerList holds the customers read from a file. Their identifiers never leave this machine;
+// nodes receive only tokens, which are keyed hashes.
 type customerList struct {
-	names      client.Named // identifiers by their tokens, if they were requested
-	tokens     []risk.Asked // tokens alone, if the identifiers were not requested
-	faults     []string     // the first unreadable lines, with the reason
-	faultCount int          // number of unreadable lines
+	names      client.Named // identifiers by token; set with keepIdentifiers
+	tokens     []risk.Asked // set without keepIdentifiers
+	lineErrors []string     // errors of the first unreadable lines
+	errorCount int          // number of unreadable lines
 
 	creditCodes *client.CreditCodes // of merchants, if the identifiers were not requested
 }
 
-// read reads the customers in a file. If names is true, it also keeps their identifiers. It skips
-// lines that cannot be read, and returns an error if no line can be read.
-func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, keepsIdentifiers bool) (*customerList, error) {
+// read reads the customers from a file. It skips unreadable lines, and fails if no line is
+// readable.
+func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, keepIdentifiers bool) (*customerList, error) {
 	kind, err := f.kindOrDefault()
 	if err != nil {
 		return nil, err
@@ -65,37 +65,37 @@ func (f *customerFile) read(cmd *cobra.Command, c *client.Client, path string, k
 	}
 	customers := &customerList{}
 	reject := func(line int, err error) {
-		if customers.faultCount++; customers.faultCount <= shownLines {
-			customers.faults = append(customers.faults, fmt.Sprintf("line %d: %v", line, err))
+		if customers.errorCount++; customers.errorCount <= maxShownLines {
+			customers.lineErrors = append(customers.lineErrors, fmt.Sprintf("line %d: %v", line, err))
 		}
 	}
-	if keepsIdentifiers {
+	if keepIdentifiers {
 		customers.names, err = c.ReadNamed(cmd.Context(), kind, rows, *f.exact, reject)
 	} else {
 		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
 	}
 	noteRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.names) == 0 {
-		err = fmt.Errorf("file: no line of %s can be read: %s", path, customers.firstFaults())
+		err = fmt.Errorf("file: no line of %s can be read: %s", path, customers.errorSummary())
 	}
 	return customers, err
 }
 
-// shownLines is the largest number of unreadable lines in a message.
-const shownLines = 3
+// maxShownLines limits how many unreadable lines a message shows.
+const maxShownLines = 3
 
-func (customers *customerList) firstFaults() string {
-	text := strings.Join(customers.faults, "; ")
-	if more := customers.faultCount - shownLines; more > 0 {
-		text += fmt.Sprintf("; and %d more", more)
+func (customers *customerList) errorSummary() string {
+	text := strings.Join(customers.lineErrors, "; ")
+	if omitted := customers.errorCount - maxShownLines; omitted > 0 {
+		text += fmt.Sprintf("; and %d more", omitted)
 	}
 	return text
 }
 
-// noteFaults prints the number of lines that were left out, with the errors of the first few.
-func (customers *customerList) noteFaults(cmd *cobra.Command, path string) {
-	if customers.faultCount > 0 {
-		note(cmd, "%s of %s left out: %s", countText(customers.faultCount, "line"), path, customers.firstFaults())
+// noteSkippedLines prints how many lines were skipped, with the first few errors.
+func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string) {
+	if customers.errorCount > 0 {
+		note(cmd, "%s of %s left out: %s", countText(customers.errorCount, "line"), path, customers.errorSummary())
 	}
 }
 

@@ -8,19 +8,19 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Lists of codes have numbers such as 08, and amounts in ISO 8583 begin with zeros.
+// Code lists contain numbers such as 08, and ISO 8583 amounts are padded with zeros.
 func TestNumberFlagsIgnoreLeadingZeros(t *testing.T) {
-	count := 0
+	flagCount := 0
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if kind := f.Value.Type(); !strings.HasPrefix(kind, "int") && !strings.HasPrefix(kind, "uint") {
 				return
 			}
-			count++
+			flagCount++
 			for text, want := range map[string]string{"08": "8", "012": "12", "000000050000": "50000", "000": "0", "7": "7"} {
 				if err := f.Value.Set(text); err != nil || f.Value.String() != want {
-					t.Errorf("%s --%s %s is %s (%v), want %s", cmd.CommandPath(), f.Name, text, f.Value, err, want)
+					t.Errorf("%s --%s %s: got %s (%v), want %s", cmd.CommandPath(), f.Name, text, f.Value, err, want)
 				}
 			}
 		})
@@ -29,7 +29,7 @@ func TestNumberFlagsIgnoreLeadingZeros(t *testing.T) {
 		}
 	}
 	visit(newRootCommand())
-	if count == 0 {
+	if flagCount == 0 {
 		t.Error("no flag for a number was found")
 	}
 }

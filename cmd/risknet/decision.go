@@ -22,20 +22,20 @@ func newDecisionCommand() *cobra.Command {
 }
 
 type decisionJSON struct {
-	ID          string           `json:"id"`
-	At          string           `json:"at"`
-	Institution string           `json:"institution"`
-	Program     string           `json:"program"`
-	Node        string           `json:"node"`
-	Payment     askedPaymentJSON `json:"payment"`
-	Subjects    []namedJSON      `json:"subjects"`
-	Answer      apiv1.Answer     `json:"answer"`
-	Facts       []factsJSON      `json:"facts"`
-	Outcomes    []outcomeJSON    `json:"outcomes"`
-	Refusals    *refusalsJSON    `json:"refusals_like_this,omitempty"` // only of decision show
+	ID          string             `json:"id"`
+	At          string             `json:"at"`
+	Institution string             `json:"institution"`
+	Program     string             `json:"program"`
+	Node        string             `json:"node"`
+	Payment     checkedPaymentJSON `json:"payment"`
+	Subjects    []subjectRoleJSON  `json:"subjects"`
+	Answer      apiv1.Answer       `json:"answer"`
+	Facts       []factsJSON        `json:"facts"`
+	Outcomes    []outcomeJSON      `json:"outcomes"`
+	Refusals    *refusalsJSON      `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
 
-type askedPaymentJSON struct {
+type checkedPaymentJSON struct {
 	TransactionID string `json:"transaction_id,omitempty"`
 	Time          string `json:"time,omitempty"`
 	Amount        int64  `json:"amount,omitempty"`
@@ -49,13 +49,13 @@ type askedPaymentJSON struct {
 	Purpose       string `json:"purpose,omitempty"`
 }
 
-type namedJSON struct {
+type subjectRoleJSON struct {
 	Kind string `json:"kind"`
 	Role string `json:"role"`
 }
 
-// factsJSON has facts about some subjects that rules have read, such as count_1h. The keys are the
-// names of the facts in rules.
+// factsJSON holds the facts that rules read about a subject. The keys are the names used in rules,
+// such as count_1h.
 type factsJSON struct {
 	About string         `json:"about"`
 	Facts map[string]any `json:"facts"`
@@ -67,17 +67,17 @@ type outcomeJSON struct {
 	Note   string `json:"note,omitempty"`
 }
 
-func decisionOf(d *apiv1.Decision) decisionJSON {
+func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 	p := d.Payment
 	out := decisionJSON{ID: d.Id, At: timeText(d.AtMs), Institution: d.Institution, Program: d.Program, Node: d.Node,
-		Payment: askedPaymentJSON{TransactionID: p.GetTransactionId(), Time: timeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
+		Payment: checkedPaymentJSON{TransactionID: p.GetTransactionId(), Time: timeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
 			Channel: p.GetChannel(), Scene: p.GetScene(), Country: p.GetCountry(), PayerCountry: p.GetPayerCountry(), Phase: p.GetPhase(), Purpose: p.GetPurpose()},
-		Subjects: []namedJSON{}, Answer: apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})), Facts: []factsJSON{}, Outcomes: []outcomeJSON{}}
+		Subjects: []subjectRoleJSON{}, Answer: apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})), Facts: []factsJSON{}, Outcomes: []outcomeJSON{}}
 	for _, s := range d.Subjects {
-		out.Subjects = append(out.Subjects, namedJSON{s.Kind, s.Role})
+		out.Subjects = append(out.Subjects, subjectRoleJSON{s.Kind, s.Role})
 	}
 	for _, f := range d.Facts {
-		out.Facts = append(out.Facts, factsJSON{f.About, factsOf(f)})
+		out.Facts = append(out.Facts, factsJSON{f.About, factsByName(f)})
 	}
 	for _, o := range d.Outcomes {
 		out.Outcomes = append(out.Outcomes, outcomeJSON{o.Result, timeText(o.AtMs), o.Note})
@@ -85,9 +85,9 @@ func decisionOf(d *apiv1.Decision) decisionJSON {
 	return out
 }
 
-// factsOf returns the facts by name. It leaves out zero, false and empty values, which rules also read if
-// nothing is known.
-func factsOf(f *apiv1.Facts) map[string]any {
+// factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
+// unknown values.
+func factsByName(f *apiv1.Facts) map[string]any {
 	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
 		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs}
@@ -108,14 +108,14 @@ func factsOf(f *apiv1.Facts) map[string]any {
 	return facts
 }
 
-// localTime formats a time for people, in the time zone of this machine.
+// localTime formats Unix milliseconds in the local time zone.
 func localTime(millis int64) string {
 	return time.UnixMilli(millis).Format("2006-01-02 15:04:05 -07:00")
 }
 
 // printDecision prints the query, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, expressions map[string]string) {
-	out := decisionOf(d)
+	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("without a transaction id", "无交易号")))
 	fmt.Fprintf(w, inLocale("decision %s of %s, asked by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", inLocale("asked", "查询内容"), strings.Join(queryText(d), ", "))
@@ -140,7 +140,7 @@ func printDecision(w io.Writer, d *apiv1.Decision, expressions map[string]string
 	}
 }
 
-// queryText returns the fields of the payment that were in the check.
+// queryText formats the payment fields and subjects of the check.
 func queryText(d *apiv1.Decision) (parts []string) {
 	p := d.Payment
 	if p.GetAmount() != 0 {
@@ -158,10 +158,10 @@ func queryText(d *apiv1.Decision) (parts []string) {
 	return parts
 }
 
-// printRules prints the expressions of the rules that are reasons of the answer.
+// printRules prints the expression of each rule that contributed to the answer.
 func printRules(w io.Writer, answer apiv1.Answer, expressions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := expressions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a braked rule ran differently
+		if text := expressions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a reverted rule used an older expression
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
@@ -181,9 +181,9 @@ func factsText(facts map[string]any) string {
 	return strings.Join(parts, ", ")
 }
 
-// rulesOf returns the condition of each rule in a rule set, by the id of the rule. It returns no rules if the set
-// cannot be read.
-func rulesOf(cmd *cobra.Command, c *client.Client, version uint32) map[string]string {
+// loadRuleConditions returns the conditions of a rule set, keyed by rule id. The map is empty if
+// the set cannot be read.
+func loadRuleConditions(cmd *cobra.Command, c *client.Client, version uint32) map[string]string {
 	expressions := map[string]string{}
 	source, err := c.RuleSource(cmd.Context(), version)
 	if err != nil {
@@ -217,25 +217,25 @@ Identifiers are not kept, so none are shown.`,
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision
-			var older []*apiv1.Decision
+			var olderDecisions []*apiv1.Decision
 			var err error
 			if len(args) == 1 {
 				d, err = c.Decision(cmd.Context(), args[0])
 			} else {
-				d, older, err = decisionsAbout(cmd, c, *transaction)
+				d, olderDecisions, err = findPaymentDecisions(cmd, c, *transaction)
 			}
 			if err != nil {
 				return err
 			}
-			out := decisionOf(d)
-			out.Refusals = refusalsLike(cmd, c, d)
+			out := newDecisionJSON(d)
+			out.Refusals = countSimilarRefusals(cmd, c, d)
 			return emit(cmd, out, func(w io.Writer) {
 				nameReporters(cmd, c, d.Answer.GetReasons())
-				printDecision(w, d, rulesOf(cmd, c, d.Answer.GetRulesVersion()))
+				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
 				out.Refusals.print(w)
-				if len(older) > 0 {
+				if len(olderDecisions) > 0 {
 					fmt.Fprintln(w, inLocale("other checks of the same payment:", "同一交易的其他查询："))
-					printDecisions(w, older)
+					printDecisions(w, olderDecisions)
 				}
 			})
 		})
@@ -243,8 +243,8 @@ Identifiers are not kept, so none are shown.`,
 	return cmd
 }
 
-// decisionsAbout returns the newest answer about a payment, and the older ones.
-func decisionsAbout(cmd *cobra.Command, c *client.Client, transaction string) (*apiv1.Decision, []*apiv1.Decision, error) {
+// findPaymentDecisions returns the newest decision about a payment, followed by the older ones.
+func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction string) (*apiv1.Decision, []*apiv1.Decision, error) {
 	var decisions []*apiv1.Decision
 	var lastPage *apiv1.ListDecisionsResponse
 	_, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{TransactionId: transaction, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
@@ -261,8 +261,8 @@ func decisionsAbout(cmd *cobra.Command, c *client.Client, transaction string) (*
 	return decisions[0], decisions[1:], nil
 }
 
-// noteGaps prints the reasons why a list may lack answers.
-func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, isEarly bool) {
+// noteGaps explains why a list of decisions may be incomplete.
+func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
 		note(cmd, inLocale("%s cannot be reached, so its answers are missing here", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
 	}
@@ -270,12 +270,12 @@ func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, isEarly boo
 		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" of that time are not kept: a node was too busy to store them, or its disk was full",
 			"该时段有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足"))
 	}
-	if since := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); isEarly && since != "" {
-		note(cmd, "%s", since)
+	if retentionText := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); showRetention && retentionText != "" {
+		note(cmd, "%s", retentionText)
 	}
 }
 
-// keptSinceInChinese returns the text of KeptSince in Chinese: since when the nodes keep answers.
+// keptSinceInChinese is the Chinese version of page.KeptSince.
 func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
 	allowedFrom, advisedFrom := localTime(page.AllowedFromMs), localTime(page.AdvisedFromMs)
 	switch {
@@ -292,9 +292,9 @@ func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
 }
 
 // printDecisions prints one line for each decision.
-func printDecisions(w io.Writer, list []*apiv1.Decision) {
+func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 	var lines []table.Row
-	for _, d := range list {
+	for _, d := range decisions {
 		var reasons []string
 		for _, r := range d.Answer.GetReasons() {
 			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))

@@ -9,7 +9,7 @@ import (
 
 const decisionsPage = "../../docs/decisions.md"
 
-// TestPageOfDecisions runs the commands of the page about decisions, and compares their output; see
+// TestPageOfDecisions runs the commands in docs/decisions.md and verifies their output; see
 // [TestTutorials].
 func TestPageOfDecisions(t *testing.T) {
 	t.Parallel()
@@ -30,7 +30,7 @@ func TestTimesOfFlagsAreParsed(t *testing.T) {
 	} {
 		got, isDay, err := parsePastTime(text, now)
 		if err != nil || got != want.UnixMilli() || isDay != (text == "2026-12-20") {
-			t.Errorf("%s: %s, %t, %v", text, time.UnixMilli(got), isDay, err)
+			t.Errorf("%s: got %s, isDay %t, error %v", text, time.UnixMilli(got), isDay, err)
 		}
 	}
 	for text, want := range map[string]time.Time{
@@ -44,18 +44,18 @@ func TestTimesOfFlagsAreParsed(t *testing.T) {
 		}
 	}
 	if _, _, err := parsePastTime("noon", now); err == nil {
-		t.Error("noon was accepted")
+		t.Error("got no error for noon")
 	}
 	for _, test := range []struct {
 		from, to string
 		hours    float64
 	}{{"09:00", "11:00", 2}, {"23:00", "01:00", 2}, {"9:00", "9:15", 0.25}, {"2026-12-20", "2026-12-21", 48}, {"2h", "1h", 1}, {"9:02", "9:02", 1. / 60}} {
-		start, end, err := parsePastSpan(test.from, test.to, now)
+		start, end, err := parsePastPeriod(test.from, test.to, now)
 		if hours := float64(end-start) / 3_600_000; err != nil || hours != test.hours {
 			t.Errorf("from %s to %s: %v hours, %v", test.from, test.to, hours, err)
 		}
 	}
-	if _, _, err := parsePastSpan("9:05", "9:02", now); err == nil {
+	if _, _, err := parsePastPeriod("9:05", "9:02", now); err == nil {
 		t.Error("a time span that ends before it begins was accepted")
 	}
 }

@@ -40,7 +40,7 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
 	since := cmd.Flags().String("since", "24h", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		from, _, err := parsePastSpan(*since, "", wallclock.Now())
+		from, _, err := parsePastPeriod(*since, "", wallclock.Now())
 		if err != nil {
 			return err
 		}
@@ -56,9 +56,9 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
-	out, sum := countsJSON{Hours: []hourJSON{}, KeptFrom: timeText(counts.SinceMs)}, uint64(0)
+	out, total := countsJSON{Hours: []hourJSON{}, KeptFrom: timeText(counts.SinceMs)}, uint64(0)
 	for _, h := range counts.Hours {
-		sum += h.Payments()
+		total += h.Payments()
 		out.Hours = append(out.Hours, hourJSON{timeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
 	}
 	if format, _ := formatOf(cmd); format == "ndjson" {
@@ -73,6 +73,6 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 			printColumns(w, 1, headerInLocale(table.Row{"hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"},
 				table.Row{"时间", "交易", "放行", "观察", "核身", "限额", "延迟结算", "冻结", "拒绝"}), lines)
 		}
-		fmt.Fprintln(w, inLocale(countText(int(sum), "payment"), formatCount(sum)+" 笔交易"))
+		fmt.Fprintln(w, inLocale(countText(int(total), "payment"), formatCount(total)+" 笔交易"))
 	})
 }

@@ -13,14 +13,15 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// decisionFilter has the flags of `risknet decision list`. A decision is the record of an answer to a check.
+// decisionFilter holds the flags of `risknet decision list`. A decision is the stored answer to a
+// check.
 type decisionFilter struct {
 	from, since, to string
 	subject         string
 	request         apiv1.ListDecisionsRequest
 }
 
-func (o *decisionFilter) flags(cmd *cobra.Command) {
+func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.since, "since", "", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	f.StringVar(&o.from, "from", "", "the same as --since")
@@ -38,12 +39,12 @@ func (o *decisionFilter) flags(cmd *cobra.Command) {
 	}
 }
 
-func (o *decisionFilter) filter(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
+func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
 		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: means the same as --from; give one of both")
 	}
 	var err error
-	if o.request.FromMs, o.request.ToMs, err = parsePastSpan(o.from+o.since, o.to, wallclock.Now()); err != nil {
+	if o.request.FromMs, o.request.ToMs, err = parsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	if o.subject != "" {
@@ -64,8 +65,8 @@ type decisionsJSON struct {
 	LeftOut     uint64         `json:"left_out"` // number of answers that are no longer kept
 	Unreachable []string       `json:"unreachable"`
 	KeptFrom    string         `json:"kept_from"`
-	AllowedFrom string         `json:"allowed_from"` // since when answers with the advice allow are kept
-	AdvisedFrom string         `json:"advised_from"` // since when all other answers are kept
+	AllowedFrom string         `json:"allowed_from"` // start of retention for "allow" answers
+	AdvisedFrom string         `json:"advised_from"` // start of retention for all other answers
 }
 
 func newDecisionListCommand() *cobra.Command {
@@ -83,31 +84,31 @@ allow are the most frequent, and are often removed earlier than the others.
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
 "advised_from"}. With -o ndjson the cursor is on stderr.`,
 		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json", Args: cobra.NoArgs}
-	o.flags(cmd)
+	o.addFlags(cmd)
 	limit := cmd.Flags().Uint32("limit", 50, "number of answers on a page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if *limit < 1 || *limit > maxFound {
-			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; go on with --after", formatCount(maxFound))
+		if *limit < 1 || *limit > maxPageSize {
+			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; go on with --after", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			in, err := o.filter(cmd, c)
+			req, err := o.buildRequest(cmd, c)
 			if err != nil {
 				return err
 			}
-			in.Limit = *limit
+			req.Limit = *limit
 			var decisions []*apiv1.Decision
 			lastPage := &apiv1.ListDecisionsResponse{}
-			next, err := c.Decisions(cmd.Context(), in, func(page *apiv1.ListDecisionsResponse) error {
+			next, err := c.Decisions(cmd.Context(), req, func(page *apiv1.ListDecisionsResponse) error {
 				decisions, lastPage = append(decisions, page.Decisions...), page
 				return nil
 			})
-			if call, ok := errors.AsType[*client.CallError](err); ok && call.Misused() {
-				return usageError{call}
+			if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Misused() {
+				return usageError{callErr}
 			}
 			if err != nil && len(decisions) == 0 {
 				return err
 			}
-			noteGaps(cmd, lastPage, in.FromMs < lastPage.KeptFromMs)
+			noteGaps(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
 			return errors.Join(emitDecisions(cmd, decisions, next, lastPage), err) // after an error, print the decisions found so far
 		})
 	}
@@ -118,7 +119,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 	out := decisionsJSON{Decisions: []decisionJSON{}, Next: next, LeftOut: lastPage.LeftOut, Unreachable: append([]string{}, lastPage.Unreachable...), KeptFrom: timeText(lastPage.KeptFromMs),
 		AllowedFrom: timeText(lastPage.AllowedFromMs), AdvisedFrom: timeText(lastPage.AdvisedFromMs)}
 	for _, d := range decisions {
-		out.Decisions = append(out.Decisions, decisionOf(d))
+		out.Decisions = append(out.Decisions, newDecisionJSON(d))
 	}
 	if format, _ := formatOf(cmd); format == "ndjson" {
 		noteNext(cmd, next)

@@ -30,7 +30,7 @@ type outcomesJSON struct {
 
 func newDecisionOutcomeCommand() *cobra.Command {
 	var o outcomeOptions
-	var at, paidAt string
+	var outcomeTime, paidAt string
 	var subjects []string
 	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments ended",
 		Long: `Record an outcome of a payment, or of the payments in a file: how its authorization ended
@@ -55,7 +55,7 @@ payments with the same number apart.`,
 	f.StringVar(&o.outcome.DecisionId, "decision", "", "id of one answer, instead of the payment")
 	f.StringArrayVar(&subjects, "subject", nil, "a subject of the payment, as `field=value` such as payee.merchant=…; may be repeated")
 	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
-	f.StringVar(&at, "time", "", "when the outcome happened (default: now)")
+	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
 	f.StringVar(&o.outcome.Note, "note", "", "your own note; personal numbers are masked")
 	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = addTableFlags(cmd, tableFormats)
@@ -66,7 +66,7 @@ payments with the same number apart.`,
 			}
 		}
 		var err error
-		if o.outcome.AtMs, _, err = parsePastTime(at, wallclock.Now()); err != nil {
+		if o.outcome.AtMs, _, err = parsePastTime(outcomeTime, wallclock.Now()); err != nil {
 			return timeError("time", err)
 		}
 		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.refuseUnusedZone(o.file)); err != nil {
@@ -93,8 +93,8 @@ payments with the same number apart.`,
 	return cmd
 }
 
-// readPaymentDetails reads the date and the subjects of a payment from the flags. If several payments have
-// the same number, these details show which payment is meant.
+// readPaymentDetails parses a payment's date and subjects from the flags. They distinguish payments
+// that share a transaction id.
 func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) error {
 	if err := client.SetOutcome(&o.outcome, "transaction_date", resolvePastTime(paidAt, wallclock.Now())); err != nil {
 		return usageError{err}
@@ -115,14 +115,14 @@ func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) er
 }
 
 func (o *outcomeOptions) validate() error {
-	count := 0
+	selectorCount := 0
 	for _, text := range []string{o.outcome.TransactionId, o.outcome.DecisionId, o.file} {
 		if text != "" {
-			count++
+			selectorCount++
 		}
 	}
 	switch {
-	case count != 1:
+	case selectorCount != 1:
 		return bilingualUsage("请用 --transaction 指定交易号，或用 --decision 指定一次查询，或用 --file 指定文件", "transaction: name the payment with --transaction, one answer with --decision, or a --file")
 	case o.file == "" && o.outcome.Result == "":
 		return bilingualUsage("请填写交易结果：%s", "result: is missing; say how the payment ended: %s", strings.Join(client.PaymentResults, ", "))
@@ -132,7 +132,7 @@ func (o *outcomeOptions) validate() error {
 
 // reportOutcomeFile reads a file, and sends its outcomes in batches.
 func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) error {
-	lines, knownOutcomes, closeFile, err := openOutcomes(cmd, o)
+	rows, knownOutcomes, closeFile, err := openOutcomes(cmd, o)
 	if err != nil {
 		return err
 	}
@@ -155,16 +155,16 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	}
 	for err == nil {
 		var row client.Row
-		if row, err = lines.Next(); err != nil {
+		if row, err = rows.Next(); err != nil {
 			break
 		}
 		out.Read++
-		outcome, fault := o.readRow(lines.Columns, &row)
-		if fault == nil {
-			fault = knownOutcomes.findConflict(outcome, row.Line)
+		outcome, rowErr := o.readRow(rows.Columns, &row)
+		if rowErr == nil {
+			rowErr = knownOutcomes.findConflict(outcome, row.Line)
 		}
-		if fault != nil {
-			out.Faults = append(out.Faults, faultJSON{row.Line, fault.Error()})
+		if rowErr != nil {
+			out.Faults = append(out.Faults, faultJSON{row.Line, rowErr.Error()})
 			continue
 		}
 		if outcome.AtMs == 0 {
@@ -180,8 +180,8 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	if err != nil {
 		return fmt.Errorf("%w (%s of %s read are noted; run it again to go on)", err, formatCount(out.Noted), formatCount(out.Read))
 	}
-	noteRows(cmd, lines)
-	noteZone(cmd, c, lines.AssumedZone())
+	noteRows(cmd, rows)
+	noteZone(cmd, c, rows.AssumedZone())
 	noteUndated(cmd, undatedCount, "time")
 	slices.SortFunc(out.Faults, func(a, b faultJSON) int { return a.Line - b.Line })
 	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.Faults) == 0 {
@@ -195,39 +195,39 @@ func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fil
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	var lines *client.RowReader
+	var rows *client.RowReader
 	knownOutcomes, err := o.findContradictions(file)
 	if err == nil {
-		lines, err = o.table.open(cmd, file, o.openRows)
+		rows, err = o.table.open(cmd, file, o.openRows)
 	}
 	if err != nil {
 		_ = file.Close()
 		return nil, nil, nil, err
 	}
-	lines.Ahead() // finds out whether dates begin with the day or the month
-	return lines, knownOutcomes, func() { _ = file.Close() }, nil
+	rows.Ahead() // look ahead to detect the order of day and month
+	return rows, knownOutcomes, func() { _ = file.Close() }, nil
 }
 
-// openRows begins to read a file of outcomes.
+// openRows opens a reader for a file of outcomes.
 func (o *outcomeOptions) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-	lines, err := client.NewRowReader(in, client.OutcomeRows(options))
+	rows, err := client.NewRowReader(in, client.OutcomeRows(options))
 	if err == nil {
-		err = o.requireColumns(lines)
+		err = o.requireColumns(rows)
 	}
-	return lines, err
+	return rows, err
 }
 
-// requireColumns returns an error if the file lacks a required column. Without this error, every line
-// would get an error of its own.
-func (o *outcomeOptions) requireColumns(lines *client.RowReader) error {
-	found := map[string]bool{}
-	for _, c := range lines.Columns {
-		found[c.Field] = true
+// requireColumns returns an error if a required column is missing, so that the user gets one error
+// rather than one per line.
+func (o *outcomeOptions) requireColumns(rows *client.RowReader) error {
+	hasColumn := map[string]bool{}
+	for _, c := range rows.Columns {
+		hasColumn[c.Field] = true
 	}
-	if !found["transaction_id"] && !found["decision_id"] {
+	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
 		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: none has the transaction id; name it with --column NAME=transaction_id")
 	}
-	if !found["result"] && o.outcome.Result == "" {
+	if !hasColumn["result"] && o.outcome.Result == "" {
 		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: none has the result; name it with --column NAME=result, or give one result for all before --file")
 	}
 	return nil
@@ -255,15 +255,15 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	return outcome, nil
 }
 
-// shownFaults is the largest number of faults in the output for people. Programs get all faults.
-const shownFaults = 10
+// maxShownErrors limits the errors in human-readable output. JSON output includes all of them.
+const maxShownErrors = 10
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
 	fmt.Fprintf(w, inLocale("%s read: %s noted, %s not\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Noted), formatCount(len(out.Faults)))
-	for _, f := range out.Faults[:min(shownFaults, len(out.Faults))] {
+	for _, f := range out.Faults[:min(maxShownErrors, len(out.Faults))] {
 		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), f.Line, f.Error)
 	}
-	if more := len(out.Faults) - shownFaults; more > 0 {
-		fmt.Fprintf(w, inLocale("  and %s more; -o json has all\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(more))
+	if omitted := len(out.Faults) - maxShownErrors; omitted > 0 {
+		fmt.Fprintf(w, inLocale("  and %s more; -o json has all\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(omitted))
 	}
 }

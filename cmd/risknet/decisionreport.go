@@ -31,14 +31,14 @@ type fraudJSON struct {
 	Subject        string `json:"subject"`
 	Report         bool   `json:"report"`         // the subject will be reported
 	WhyNotReported string `json:"left,omitempty"` // why the subject is not reported; empty if it is
-	Cause          string `json:"why,omitempty"`  // cause of a fraud at a terminal or in a shop
+	Cause          string `json:"why,omitempty"`  // cause of a fraud at a terminal or shop
 	causeInChinese string
 }
 
 type fraudReportJSON struct {
 	Frauds    int         `json:"frauds"`
 	Subjects  []fraudJSON `json:"subjects"`
-	NotInFile []string    `json:"not_in_file"` // transaction ids of frauds that the file does not have
+	NotInFile []string    `json:"not_in_file"` // transaction ids of frauds missing from the file
 	Import    *importJSON `json:"import,omitempty"`
 }
 
@@ -82,7 +82,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	if err != nil {
 		return err
 	}
-	if _, _, err := listfile.ParsePeriod(o.since, wallclock.Now()); err != nil { // 1m can mean a month or a minute
+	if _, _, err := listfile.ParsePeriod(o.since, wallclock.Now()); err != nil { // reject "1m": it could be a month or a minute
 		return timeError("since", err)
 	}
 	from, _, err := parsePastTime(o.since, wallclock.Now())
@@ -128,27 +128,27 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	})
 }
 
-// chooseFrauds returns the subjects of the confirmed frauds in the file. If a subject will not be reported, the result
-// also has the reason.
+// chooseFrauds returns the subjects of the confirmed frauds in the file. Subjects that will not be
+// reported include the reason.
 func chooseFrauds(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
 	file, size, _, err := openInput(cmd, o.file)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	m := newMeter(cmd, "payments", size)
-	defer m.finish()
-	lines, err := o.table.open(cmd, m.countBytes(file), (&checkOptions{}).openRows)
+	progress := newMeter(cmd, "payments", size)
+	defer progress.finish()
+	lines, err := o.table.open(cmd, progress.countBytes(file), (&checkOptions{}).openRows)
 	if err != nil {
 		return nil, err
 	}
 	out := &fraudReportJSON{Subjects: []fraudJSON{}}
-	var unreachable []string
-	if out.Frauds, unreachable, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
+	var unreachableNodes []string
+	if out.Frauds, unreachableNodes, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
 		return nil, err
 	}
-	if len(unreachable) > 0 {
-		note(cmd, inLocale("%s cannot be reached; frauds that only it knows are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachable, ", "))
+	if len(unreachableNodes) > 0 {
+		note(cmd, inLocale("%s cannot be reached; frauds that only it knows are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), lines, func(f client.Fraud) {
 		out.Subjects = append(out.Subjects, fraudJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
@@ -174,12 +174,12 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	}
 	fmt.Fprintln(w, inLocale(countText(out.Frauds, "confirmed fraud")+", "+countText(chosenCount, "subject")+" to be reported", "已确认欺诈 "+formatCount(out.Frauds)+" 笔，待报送主体 "+formatCount(chosenCount)+" 个"))
 	if n := len(out.NotInFile); n > 0 {
-		fmt.Fprintf(w, inLocale("not in the file: %s\n", "文件中没有：%s\n"), strings.Join(out.NotInFile[:min(n, shownFaults)], ", "))
+		fmt.Fprintf(w, inLocale("not in the file: %s\n", "文件中没有：%s\n"), strings.Join(out.NotInFile[:min(n, maxShownErrors)], ", "))
 	}
 }
 
-// fraudSource is the name of the list to which the reported subjects belong. Because of this name, an import of
-// another list with --sync does not end the listings of these subjects.
+// fraudSource is the list name under which these subjects are reported. A separate name keeps `list
+// import --sync` of another list from ending their listings.
 const fraudSource = "confirmed-frauds"
 
 func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
@@ -188,9 +188,9 @@ func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.Fraud
 	if err != nil {
 		return err
 	}
-	var faults []error
+	var rejectErrs []error
 	importer := &client.Importer{Template: template, Reject: func(r client.Reject) error {
-		faults = append(faults, errors.New(r.Reason))
+		rejectErrs = append(rejectErrs, errors.New(r.Reason))
 		return nil
 	}}
 	c, err := prepareImport(cmd, importOptions{yes: true, format: client.FormatNDJSON}, fraudSource, importer)
@@ -200,7 +200,7 @@ func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.Fraud
 	defer c.Close()
 	importer.Template.Item.SourceDate = template.Item.SourceDate
 	result, err := importer.Run(cmd.Context(), lines)
-	imported := importOf(result, &rejectsFile{}, time.Since(started))
-	out.Import = &imported
-	return errors.Join(emit(cmd, out, func(w io.Writer) { printImport(w, result, &rejectsFile{}, false) }), err, errors.Join(faults...))
+	importSummary := importOf(result, &rejectsFile{}, time.Since(started))
+	out.Import = &importSummary
+	return errors.Join(emit(cmd, out, func(w io.Writer) { printImport(w, result, &rejectsFile{}, false) }), err, errors.Join(rejectErrs...))
 }

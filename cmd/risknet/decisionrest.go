@@ -14,12 +14,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A terminal or shop is listed if stolen cards were used there. The institutions of later payments can report that
-// these payments ended well. If enough institutions do so, the case rests: its listings stop no payments until the next
-// fraud is reported. restJSON has the listings about which this institution has reported that.
+// restJSON holds the listings that this institution reports as clean.
+//
+// A terminal or shop is listed if stolen cards were used there. Once enough institutions report
+// that later payments there were legitimate, the case "rests": its listings stop no payments until
+// the next fraud is reported.
 type restJSON struct {
 	Listings []string `json:"listings"`
-	Statuses []string `json:"statuses"` // noted or unchanged, for each listing; empty with --dry-run
+	Statuses []string `json:"statuses"` // "noted" or "unchanged" per listing; empty with --dry-run
 }
 
 func newDecisionRestCommand() *cobra.Command {
@@ -47,8 +49,8 @@ Run the command every night. To say the same again changes nothing.`,
 	return cmd
 }
 
-// reportCleanPlaces finds the listed terminals and shops where payments end well again. If signer is not nil, it
-// reports them to the network.
+// reportCleanPlaces finds the listed terminals and shops where recent payments were legitimate. If
+// signer is not nil, it reports them to the network.
 func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	policy, err := c.Policy(cmd.Context())
 	if err != nil {
@@ -71,8 +73,8 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 		out.Listings = append(out.Listings, id.String())
 	}
 	if signer != nil && len(ids) > 0 {
-		receipts, err := client.SendInCommands(ids, risk.MaxItems, func(part []risk.ListingID) (*apiv1.Receipt, error) {
-			return client.Found(cmd.Context(), signer, risk.FoundClean, part...)
+		receipts, err := client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) {
+			return client.Found(cmd.Context(), signer, risk.FoundClean, batch...)
 		}, func(int) {})
 		if err != nil {
 			return err

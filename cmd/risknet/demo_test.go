@@ -12,11 +12,11 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// linkReader is a writer that sends the output of openConsoles to the test.
-type linkReader chan string
+// channelWriter sends each write to a channel.
+type channelWriter chan string
 
-func (l linkReader) Write(p []byte) (int, error) {
-	l <- string(bytes.Clone(p))
+func (w channelWriter) Write(p []byte) (int, error) {
+	w <- string(bytes.Clone(p))
 	return len(p), nil
 }
 
@@ -28,7 +28,7 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	output, done := make(linkReader), make(chan error, 1)
+	output, done := make(channelWriter), make(chan error, 1)
 	go func() { done <- openConsoles(ctx, output, plan.Profiles) }()
 	text := ""
 	select {
@@ -41,11 +41,11 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 		t.Fatalf("the demo prints\n%s", text)
 	}
 	for _, link := range links {
-		if got := visit(t, link[2]); got != http.StatusOK {
-			t.Errorf("the link of the %s answers %d", link[1], got)
+		if got := fetchStatus(t, link[2]); got != http.StatusOK {
+			t.Errorf("link of the %s: got status %d, want 200", link[1], got)
 		}
-		if got := visit(t, link[2]); got != http.StatusForbidden {
-			t.Errorf("another browser gets %d for the link of the %s, which was used already", got, link[1])
+		if got := fetchStatus(t, link[2]); got != http.StatusForbidden {
+			t.Errorf("got status %d for the used link of the %s, want 403", got, link[1])
 		}
 	}
 	interrupt()
@@ -54,18 +54,18 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	}
 }
 
-// visit opens a page as a new browser does.
-func visit(t *testing.T, link string) int {
+// fetchStatus opens a link in a fresh browser session and returns the HTTP status.
+func fetchStatus(t *testing.T, link string) int {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	browser := http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}
-	answer, err := browser.Get(link)
+	resp, err := browser.Get(link)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	return answer.StatusCode
+	defer resp.Body.Close()
+	return resp.StatusCode
 }

@@ -18,20 +18,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// member is an institution with its name. The ledger has only the reporting id. The name is in
-// openings.txt, a file that the hub keeps beside its profile.
+// member is an institution with its name. The ledger holds only a pseudonymous reporting id. The
+// name comes from openings.txt, a file next to the hub's profile.
 type member struct {
 	*apiv1.Institution
-	name         string              // empty if openings.txt does not have it
+	name         string              // empty if not in openings.txt
 	nodes        []string            // names of its nodes; none if name is empty
-	certificates []issuedCertificate // if it has left the network: certificates that are still valid
+	certificates []issuedCertificate // still-valid certificates, if the institution has left
 }
 
 func (m *member) String() string { return explain.WhoIs(m.name, m.Reporter).String() }
 
-// knownMembers returns all institutions with their names and nodes.
-func knownMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
-	list, err := c.Institutions(cmd.Context())
+// loadMembers returns all institutions with their names and nodes.
+func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
+	institutions, err := c.Institutions(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -43,8 +43,8 @@ func knownMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
 	if err != nil {
 		return nil, err
 	}
-	members := make([]member, len(list))
-	for i, entry := range list {
+	members := make([]member, len(institutions))
+	for i, entry := range institutions {
 		members[i].Institution = entry
 		members[i].name = client.NameOf(openings, entry)
 		for _, n := range network.Nodes {
@@ -56,8 +56,8 @@ func knownMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
 	return members, nil
 }
 
-// addValidCertificates finds the certificates of institutions that have left the network, if the certificates are
-// still valid. It searches the copies beside the certificate of the CA.
+// addValidCertificates fills in the still-valid certificates of institutions that have left the
+// network. It searches the copies stored next to the CA certificate.
 func addValidCertificates(cmd *cobra.Command, c *client.Client, members []member) error {
 	hasLeft := func(m member) bool { return m.name != "" && m.Stage == risk.StageExited.String() }
 	if !slices.ContainsFunc(members, hasLeft) {
@@ -84,7 +84,7 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*member,
 	if _, err := risk.ParseID(reporter); err != nil {
 		return nil, usagef("reporter: %v; see institution list", err)
 	}
-	members, err := knownMembers(cmd, c)
+	members, err := loadMembers(cmd, c)
 	if err != nil {
 		return nil, err
 	}
@@ -95,25 +95,25 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*member,
 	return &members[index], nil
 }
 
-// addOpenTasks replaces the reporting ids in the warnings by names. It also adds a warning for each
-// institution that has left, but still has valid certificates or nodes.
-func addOpenTasks(warnings []string, members []member) (list []string) {
+// addDepartureWarnings replaces reporting ids in the warnings with names. It also adds warnings for
+// institutions that have left but still have valid certificates or nodes.
+func addDepartureWarnings(warnings []string, members []member) (extraWarnings []string) {
 	for _, m := range members {
 		for i := range warnings {
 			warnings[i] = strings.ReplaceAll(warnings[i], "institution "+m.Reporter, m.String())
 		}
-		isAdmittedAgain := slices.ContainsFunc(members, func(o member) bool { return o.name == m.name && o.Stage != m.Stage })
+		isAdmittedAgain := slices.ContainsFunc(members, func(other member) bool { return other.name == m.name && other.Stage != m.Stage })
 		if m.Stage != risk.StageExited.String() || isAdmittedAgain {
 			continue
 		}
 		if len(m.certificates) > 0 {
-			list = append(list, fmt.Sprintf("%s has left, and %s still valid (%s): risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
+			extraWarnings = append(extraWarnings, fmt.Sprintf("%s has left, and %s still valid (%s): risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
 		}
 		for _, node := range m.nodes {
-			list = append(list, fmt.Sprintf("%s has left, and its node %s is still in the network: risknet cluster remove --node %s", &m, node, node))
+			extraWarnings = append(extraWarnings, fmt.Sprintf("%s has left, and its node %s is still in the network: risknet cluster remove --node %s", &m, node, node))
 		}
 	}
-	return append(warnings, list...)
+	return append(warnings, extraWarnings...)
 }
 
 func countWithVerb(n int, noun string) string {
@@ -123,22 +123,23 @@ func countWithVerb(n int, noun string) string {
 	return countText(n, noun) + " are"
 }
 
-// openingsFile returns the path of the file with the names of institutions. The hub keeps it beside its profile.
+// openingsFile returns the path of the file that lists institution names.
 func openingsFile(cmd *cobra.Command) string {
 	profile, _ := cmd.Flags().GetString("profile")
 	return filepath.Join(filepath.Dir(profile), "openings.txt")
 }
 
-// noteOpenTasks prints warnings about the hub's open tasks.
+// noteOpenTasks prints the given warnings, plus any cleanup that remains after institutions have
+// left.
 func noteOpenTasks(cmd *cobra.Command, c *client.Client, warnings []string) {
 	if _, err := os.Stat(openingsFile(cmd)); err != nil && len(warnings) == 0 {
 		return // without the names, no further warnings can be found
 	}
-	members, _ := knownMembers(cmd, c)
+	members, _ := loadMembers(cmd, c)
 	if err := addValidCertificates(cmd, c, members); err != nil {
 		note(cmd, "warning: institutions that have left may still have valid certificates: %v", err)
 	}
-	for _, warning := range addOpenTasks(warnings, members) {
+	for _, warning := range addDepartureWarnings(warnings, members) {
 		note(cmd, "warning: %s", oneLine(warning))
 	}
 }
@@ -181,7 +182,7 @@ JSON: {"reporter","stage","size"}.`,
 				return err
 			}
 			canBeUndone := network.Protocol >= firstProtocolWithUndo
-			if o.to, err = suspendTo(cmd, institution, forGood, yes, isTerminal(os.Stdin), canBeUndone); err != nil {
+			if o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, isTerminal(os.Stdin), canBeUndone); err != nil {
 				return err
 			}
 			if err := o.advance(cmd); err != nil {
@@ -208,13 +209,14 @@ JSON: {"reporter","stage","size"}.`,
 // firstProtocolWithUndo is the first protocol in which a suspension can be undone for a day.
 const firstProtocolWithUndo = 4
 
-// suspendTo asks for a confirmation, and returns the stage to which the institution moves. Under an
-// old protocol, a suspension cannot be undone. A live institution is then only quarantined at
-// first, unless forGood is set. Without a terminal and without forGood, suspendTo does not ask, and
-// returns the stage suspended.
-func suspendTo(cmd *cobra.Command, institution *member, forGood, yes, terminal, canBeUndone bool) (stage string, err error) {
+// confirmSuspensionStage asks for confirmation and returns the institution's new stage.
+//
+// Older protocols cannot undo a suspension, so under them a live institution is only quarantined
+// unless forGood is set. Without a terminal or forGood, the function returns "suspended" without
+// asking.
+func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
-	if !forGood && !terminal { // a script gets what it has asked for
+	if !forGood && !isInteractive { // scripts get exactly what they request
 		return suspended, nil
 	}
 	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none that is known")
@@ -243,13 +245,13 @@ func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 		}
 		network, err := c.Network(cmd.Context())
 		if err == nil {
-			_, err = suspendTo(cmd, institution, true, false, true, network.Protocol >= firstProtocolWithUndo)
+			_, err = confirmSuspensionStage(cmd, institution, true, false, true, network.Protocol >= firstProtocolWithUndo)
 		}
 		return err
 	})
 }
 
-// exit makes an institution leave, and prints the remaining tasks.
+// exit removes an institution from the network and prints the remaining cleanup tasks.
 func (o *advanceOptions) exit(cmd *cobra.Command) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		institution, err := findMember(cmd, c, o.reporter)

@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Under an old protocol, a suspension cannot be undone. At a terminal, the command then only quarantines a live
-// institution. In a script, it always suspends the institution.
+// Older protocols cannot undo a suspension. At a terminal, the command then only quarantines a live
+// institution. In a script, it always suspends.
 func TestSuspendChoosesTheNextStage(t *testing.T) {
 	for _, test := range []struct {
 		stage                          string
@@ -21,8 +21,8 @@ func TestSuspendChoosesTheNextStage(t *testing.T) {
 		{"live", false, true, true, "suspended"}, {"quarantined", false, true, true, "suspended"}, {"live", false, false, true, "suspended"},
 	} {
 		institution := &member{Institution: &apiv1.Institution{Stage: test.stage, Reporter: "1cf7"}}
-		if got, err := suspendTo(&cobra.Command{}, institution, test.forGood, true, test.terminal, test.canBeUndone); got != test.want || (err == nil) != (test.want != "") {
-			t.Errorf("%+v: %q, %v", test, got, err)
+		if got, err := confirmSuspensionStage(&cobra.Command{}, institution, test.forGood, true, test.terminal, test.canBeUndone); got != test.want || (err == nil) != (test.want != "") {
+			t.Errorf("%+v: got %q, %v", test, got, err)
 		}
 	}
 }

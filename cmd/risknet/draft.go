@@ -15,9 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// withDraft adds the flag --draft to a command. With this flag, the signed command is not sent to
-// the network, but saved as a draft for another person to sign. Before that, the command validates
-// its flags and asks its questions as always.
+// withDraft adds --draft to a command. With that flag, the signed command is saved for another
+// person to cosign instead of being sent. Flag validation and prompts work as usual.
 func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.String("draft", "", "write the command to this `file` instead of sending it, so that the holder of another key can sign it; node: keeps it on the hub's node")
@@ -34,7 +33,7 @@ func withDraft(cmd *cobra.Command) *cobra.Command {
 			}
 			return suggestDraft(run(cmd, args))
 		}
-		if _, err := os.Lstat(file); err == nil && !isOnNode(file) {
+		if _, err := os.Lstat(file); err == nil && !isNodeDraft(file) {
 			return fmt.Errorf("draft: %s exists already; name another file", file)
 		}
 		err := run(cmd, args)
@@ -49,18 +48,17 @@ func withDraft(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// writesDraft reports whether the user has asked for a draft with the flag of withDraft. It returns
-// false for `risknet institution apply`, whose own flag --draft names a file that the applicant
-// signs.
+// writesDraft reports whether the --draft flag added by withDraft is set. It ignores the unrelated
+// --draft flag of `risknet institution apply`.
 func writesDraft(cmd *cobra.Command) bool {
 	file, err := cmd.Flags().GetString("draft")
 	return err == nil && file != "" && cmd.Flags().Lookup("cosigner") != nil
 }
 
-// suggestDraft adds the advice to use --draft to an error, if the network has refused the command because a second
-// key must sign.
+// suggestDraft adds a hint about --draft to err if the network refused the command for lack of a
+// second signature.
 func suggestDraft(err error) error {
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Result == risk.NeedsCosigner.String() && !strings.Contains(err.Error(), "--draft") {
+	if refusedErr, ok := errors.AsType[*client.RefusedError](err); ok && refusedErr.Receipt.Result == risk.NeedsCosigner.String() && !strings.Contains(err.Error(), "--draft") {
 		return fmt.Errorf("%w. If another person has that key, write the command with --draft FILE", err)
 	}
 	return err
@@ -74,10 +72,10 @@ type newDraftJSON struct {
 	Salt     string   `json:"salt,omitempty"`
 }
 
-// saveDraft saves the draft, and names the keys that still have to sign.
-func saveDraft(cmd *cobra.Command, file string, d *client.CommandDraft, err error) error {
-	d.Comment, _ = cmd.Flags().GetString("why")
-	if isOnNode(file) {
+// saveDraft saves the draft and prints the keys that still need to sign it.
+func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, err error) error {
+	draft.Comment, _ = cmd.Flags().GetString("why")
+	if isNodeDraft(file) {
 		c, err := dial(cmd)
 		if err != nil {
 			return err
@@ -85,17 +83,17 @@ func saveDraft(cmd *cobra.Command, file string, d *client.CommandDraft, err erro
 		defer c.Close()
 		nodeDrafts, err := openNodeDrafts(cmd, c, nil)
 		if err == nil {
-			err = nodeDrafts.Put(cmd.Context(), d)
+			err = nodeDrafts.Put(cmd.Context(), draft)
 		}
 		if err != nil {
 			return err
 		}
-		file = nodeDraftName(d.ID().String())
-	} else if err := writeDraft(file, d); err != nil {
+		file = nodeDraftName(draft.ID().String())
+	} else if err := writeDraft(file, draft); err != nil {
 		return err
 	}
-	_, missing := d.Signers()
-	out := newDraftJSON{File: file, ToSign: idTexts(missing), EndsAt: timeText(d.EndsAt().UnixMilli())}
+	_, missingKeys := draft.Signers()
+	out := newDraftJSON{File: file, ToSign: idTexts(missingKeys), EndsAt: timeText(draft.EndsAt().UnixMilli())}
 	if admission, ok := errors.AsType[admissionDraft](err); ok {
 		out.Reporter, out.Salt = admission.Reporter.String(), fmt.Sprintf("%x", admission.Salt)
 	}
@@ -108,9 +106,8 @@ func saveDraft(cmd *cobra.Command, file string, d *client.CommandDraft, err erro
 	})
 }
 
-// The ledger has a commitment to the name of each institution: a hash of the name and a secret
-// salt. admissionDraft has the name and the salt of an institution whose admission is only a draft
-// so far.
+// admissionDraft is the error returned when an admission is drafted rather than sent. It carries
+// the institution's name and secret salt, because the ledger stores only their hash.
 type admissionDraft struct {
 	error
 	client.Opening
@@ -119,15 +116,15 @@ type admissionDraft struct {
 func (e admissionDraft) Unwrap() error { return e.error }
 
 func idTexts(ids []risk.ID) []string {
-	texts := []string{}
+	idStrings := []string{}
 	for _, id := range ids {
-		texts = append(texts, id.String())
+		idStrings = append(idStrings, id.String())
 	}
-	return texts
+	return idStrings
 }
 
-func writeDraft(file string, d *client.CommandDraft) error {
-	text, err := d.Encode()
+func writeDraft(file string, draft *client.CommandDraft) error {
+	text, err := draft.Encode()
 	if err != nil {
 		return err
 	}
@@ -139,20 +136,19 @@ func writeDraft(file string, d *client.CommandDraft) error {
 	return errors.Join(err, out.Close())
 }
 
-// draftingAuthor returns the author that signs and sends a command. If the user has given --draft, the returned
-// author writes a draft instead.
-func draftingAuthor(cmd *cobra.Command, c *client.Client, a *client.Author) (*client.Author, error) {
+// draftingAuthor returns author, or with --draft an author that writes a draft instead of sending.
+func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author) (*client.Author, error) {
 	if !writesDraft(cmd) {
-		return a, nil
+		return author, nil
 	}
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return nil, err
 	}
 	if auditorKeys, err := cosigningAuditorKeys(cmd, c); auditorKeys != nil || err != nil {
-		return a.DraftingWith(auditorKeys...), err
+		return author.DraftingWith(auditorKeys...), err
 	}
-	keys, err := c.AuthorKeys(cmd.Context(), a.Reporter)
+	keys, err := c.AuthorKeys(cmd.Context(), author.Reporter)
 	if err != nil {
 		return nil, err
 	}
@@ -161,23 +157,25 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, a *client.Author) (*cl
 	if err != nil {
 		return nil, err
 	}
-	firstSigners := client.FirstSigners(keys, a.KeyIDs(), int(network.Threshold), now)
-	cosigners, err := chooseCosigners(cmd, a.KeyIDs(), keysInUse, firstSigners, int(network.Threshold))
+	firstSigners := client.FirstSigners(keys, author.KeyIDs(), int(network.Threshold), now)
+	cosigners, err := chooseCosigners(cmd, author.KeyIDs(), keysInUse, firstSigners, int(network.Threshold))
 	if err != nil {
 		return nil, err
 	}
-	return a.Drafting(cosigners...), nil
+	return author.Drafting(cosigners...), nil
 }
 
-// chooseCosigners returns the keys that have to sign a draft in addition to ownKeys. These are the keys of --cosigner.
-// Without this flag, chooseCosigners returns all other keys in use, if their number is exactly the missing number.
-// Otherwise it returns firstSigners, the keys that usually sign together, if their number is right. A draft always
-// needs at least two keys.
+// chooseCosigners returns the keys that must sign a draft in addition to ownKeys. A draft always
+// needs at least two keys in total.
+//
+// It uses the --cosigner keys if there are any. Otherwise it picks all other keys in use or,
+// failing that, firstSigners, provided that they supply exactly the missing number of signatures.
+// firstSigners holds the keys that usually sign together.
 func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk.ID, threshold int) ([]risk.ID, error) {
 	otherKeys := slices.DeleteFunc(slices.Clone(keysInUse), func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
-	texts, _ := cmd.Flags().GetStringArray("cosigner")
+	cosignerArgs, _ := cmd.Flags().GetStringArray("cosigner")
 	var chosen []risk.ID
-	for _, text := range texts {
+	for _, text := range cosignerArgs {
 		id, err := parseKeyID(text)
 		switch {
 		case err != nil:
@@ -188,24 +186,23 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk
 			chosen = append(chosen, id)
 		}
 	}
-	missing := max(threshold, 2) - len(ownKeys) - len(chosen)
+	missingCount := max(threshold, 2) - len(ownKeys) - len(chosen)
 	switch {
-	case len(chosen) > 0 && missing <= 0:
+	case len(chosen) > 0 && missingCount <= 0:
 		return chosen, nil
-	case missing <= 0:
+	case missingCount <= 0:
 		return nil, fmt.Errorf("draft: the %d keys of this profile are enough; leave out --draft, or name who is to sign with --cosigner", len(ownKeys))
-	case len(chosen) == 0 && len(otherKeys) == missing:
+	case len(chosen) == 0 && len(otherKeys) == missingCount:
 		return otherKeys, nil
-	case len(chosen) == 0 && len(firstSigners) == missing:
+	case len(chosen) == 0 && len(firstSigners) == missingCount:
 		return firstSigners, nil
-	case len(otherKeys) < len(chosen)+missing:
-		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add one with key add", missing, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
+	case len(otherKeys) < len(chosen)+missingCount:
+		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add one with key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}
-	return nil, usagef("cosigner: %d more keys must sign; name them, out of %s", missing, strings.Join(idTexts(otherKeys), ", "))
+	return nil, usagef("cosigner: %d more keys must sign; name them, out of %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
 }
 
-// parseKeyID returns the id of a key. The text is the id itself, or the name of a file with the
-// private or the public key.
+// parseKeyID parses a key id, or reads the id from the private or public key file that text names.
 func parseKeyID(text string) (risk.ID, error) {
 	if id, err := risk.ParseID(text); err == nil {
 		return id, nil

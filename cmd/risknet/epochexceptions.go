@@ -11,10 +11,11 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// An exception is an institution's own advice about an identifier. It has a token instead of the identifier, and each
-// token is made with the key of an epoch. If an exception has only a token of the older epoch, it ends when this epoch
-// is closed. refuseLostExceptions returns an error if there are such exceptions. It also returns an error if a node does
-// not answer, because the institution of that node may have such exceptions. The nodes in ignoredNodes need not answer.
+// refuseLostExceptions returns an error if closing the older epoch would end any exceptions. It
+// also fails if a node does not answer, unless the node is in ignoredNodes.
+//
+// An exception is an institution's local override of the advice for an identifier. It stores the
+// identifier hashed with the key of an epoch, so it stops matching when that epoch is closed.
 func refuseLostExceptions(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
 	answeringNodes, err := explain.VerifyNoExceptionIsLost(cmd.Context(), c, ignoredNodes)
 	for _, name := range answeringNodes {
@@ -28,8 +29,8 @@ func refuseLostExceptions(cmd *cobra.Command, c *client.Client, ignoredNodes []s
 	return err
 }
 
-// lostExceptionsText returns a sentence for the question whether to close an epoch. The sentence says
-// which exceptions can end together with the epoch. It is empty if there are none.
+// lostExceptionsText returns a sentence for the prompt to close an epoch, describing which
+// exceptions may end. It returns "" if none will.
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
@@ -40,8 +41,7 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	return ""
 }
 
-// refuseLostListings returns an error if a listing in force has only a token of the epoch that is
-// to be closed.
+// refuseLostListings returns an error if closing the epoch would hide listings that are in force.
 func refuseLostListings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 	openings, err := client.LoadOpenings(openingsFile(cmd))
 	if err != nil {

@@ -11,9 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Tokens (keyed hashes of identifiers) are made with a new key in each epoch. findTokenKey returns the key
-// of an epoch. If there are several keys for the epoch, it returns the last one, because nodes use
-// the last one too.
+// findTokenKey returns the key that hashes identifiers during an epoch. If there are several, it
+// returns the last, as nodes do.
 func findTokenKey(keys []node.TokenKey, epoch risk.Epoch) (key node.TokenKey, found bool) {
 	for _, k := range keys {
 		if k.Epoch == epoch {
@@ -23,9 +22,9 @@ func findTokenKey(keys []node.TokenKey, epoch risk.Epoch) (key node.TokenKey, fo
 	return key, found
 }
 
-// verifyNodeKeys returns an error if a running node has no token key for an epoch, or has a key that
-// does not match the commitment (a hash of the right key). It prints a warning about each node that
-// does not answer.
+// verifyNodeKeys returns an error if a running node lacks the token key for an epoch or has the
+// wrong key. The commitment is a hash of the correct key. Nodes that do not answer cause only a
+// warning.
 func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) error {
 	return withNode(cmd, func(c *client.Client) error {
 		network, err := c.Network(cmd.Context())
@@ -40,10 +39,10 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 			return err
 		}
 		for _, n := range nodes {
-			switch _, known := explain.EpochCommitment(n, epoch); {
+			switch _, hasCommitment := explain.EpochCommitment(n, epoch); {
 			case n.Role == "down":
 				note(cmd, "%s is down and could not be asked; without the key of epoch %d it will not start", n.Name, epoch)
-			case !known && slices.Contains(n.TokenEpochs, uint32(epoch)):
+			case !hasCommitment && slices.Contains(n.TokenEpochs, uint32(epoch)):
 				note(cmd, "%s runs an older program, which does not say which key of epoch %d it holds; compare the line there", n.Name, epoch)
 			}
 		}

@@ -190,18 +190,18 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
 		}
 		if firstLines[o.Order] = row.Line; err != nil {
-			faults = append(faults, lineFault(columns, row.Line, err))
+			faults = append(faults, withLineNumber(columns, row.Line, err))
 		}
 		orders, lines = append(orders, o), append(lines, holdLine{request: &apiv1.AskHoldRequest{Order: o.Order, Amount: o.Amount, Currency: o.Currency}})
 	}
 	switch {
 	case len(orders) == 0:
 		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", file.name())
-	case len(faults) == 0 && areRounded(lines):
+	case len(faults) == 0 && orderNumbersLookRounded(lines):
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
 			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
 	}
-	return orders, file.faultsError(faults)
+	return orders, file.joinLineErrors(faults)
 }
 
 func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
@@ -209,7 +209,7 @@ func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.N
 	if row.Fault != "" {
 		return o, errors.New(row.Fault)
 	}
-	if _, hasOrder := orderOf(columns, row); !hasOrder {
+	if _, hasOrder := orderCell(columns, row); !hasOrder {
 		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: is missing, or has no digit; give the number of the order, and remove sums from the table")
 	}
 	for i, c := range columns {

@@ -6,22 +6,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// adviceStatus is the exit status for an advice. Commands return it as an error, so that the
-// program ends with this status. No text is printed for it.
+// adviceStatus is the exit status for an advice. A command returns it as an error to exit with that
+// status; no message is printed.
 type adviceStatus int
 
 func (s adviceStatus) Error() string { return fmt.Sprintf("the advice has the exit code %d", int(s)) }
 
-// stepUpStatus is the exit status for step_up, the mildest advice that stops a payment. All commands
-// use lower numbers for errors: 1 if the command failed or was refused, 2 if the user has written it
-// wrongly.
+// stepUpStatus is the exit status for step_up, the mildest advice that stops a payment. Lower
+// statuses mean errors: 1 for a failed or refused command, 2 for incorrect usage.
 const stepUpStatus = 10
 
 const exitCodeHelp = "end with a status that depends on the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; for a file, the strictest advice counts"
 
-// statusOf returns the exit status for an advice. It returns nil if the payment can go on. It also
-// returns nil if enforced is false, because answers of an institution that is not live are only
-// information. An unknown advice of a newer node counts as deny.
+// statusOf returns the exit status for an advice, or nil if the payment may proceed. It also
+// returns nil if *enforced is false, because the answer is then only informational. Unknown advice
+// from a newer node counts as deny.
 func statusOf(advice string, enforced *bool) error {
 	parsed, err := risk.ParseAdvice(advice)
 	switch {

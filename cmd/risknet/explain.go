@@ -17,10 +17,10 @@ type commandEffectJSON struct {
 	Kind     string   `json:"kind"`
 	Does     []string `json:"does"` // the effect in one sentence, followed by its details
 	Warnings []string `json:"warnings,omitempty"`
-	Trial    string   `json:"trial,omitempty"` // for a rule set or a policy: which payments it would have stopped
+	Trial    string   `json:"trial,omitempty"` // past payments that a rule set or policy would have stopped
 }
 
-func deedOf(d *explain.Deed) commandEffectJSON {
+func newCommandEffectJSON(d *explain.Deed) commandEffectJSON {
 	out := commandEffectJSON{ID: d.ID, Kind: d.Kind, Does: explain.Strings(d.Does), Warnings: explain.Strings(d.Warnings)}
 	switch {
 	case d.Set != 0:
@@ -55,8 +55,8 @@ func newExplainer(cmd *cobra.Command, c *client.Client, subjects []*explain.Subj
 	return explainer, err
 }
 
-// parseSubjects reads the identifiers of --subject. A draft has only tokens (keyed hashes of
-// identifiers), so the command compares the identifiers with these tokens.
+// parseSubjects parses the --subject identifiers. Drafts contain only tokens, so each identifier is
+// hashed to a token for comparison.
 func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjects []*explain.Subject, err error) {
 	if len(texts) == 0 {
 		return nil, nil
@@ -74,11 +74,11 @@ func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjec
 		if err != nil {
 			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
 		}
-		asked, err := keys.Listed(kind, value)
+		subjectToken, err := keys.Listed(kind, value)
 		if err != nil {
 			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
 		}
-		subjects = append(subjects, &explain.Subject{Text: text, Asked: asked})
+		subjects = append(subjects, &explain.Subject{Text: text, Asked: subjectToken})
 	}
 	return subjects, nil
 }

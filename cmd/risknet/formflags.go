@@ -9,8 +9,7 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// A form of package fields describes the fields of a request. addFormFlags adds a flag for each field
-// of a form. If names are given, it adds only the flags with these names.
+// addFormFlags adds a flag for each field of a form. If names are given, it adds only those flags.
 func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...string) {
 	for _, f := range form {
 		switch {
@@ -23,8 +22,8 @@ func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...strin
 	}
 }
 
-// readFormFlags returns the values of the flags of a form, by the name of the field. It leaves out flags
-// that have their default value, such as --hours 0.
+// readFormFlags returns the values of a form's flags, keyed by field name. It omits flags left at
+// their default, such as --hours 0.
 func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts {
 	texts := fields.Texts{}
 	for _, f := range form {
@@ -35,7 +34,7 @@ func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts 
 	return texts
 }
 
-// fillableColumns returns the names of the fields that a person can fill in as columns of a table.
+// fillableColumns lists the fields that a user can supply as table columns.
 func fillableColumns[M any](form fields.Form[M]) string {
 	var names []string
 	for _, f := range form {

@@ -17,25 +17,25 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// The longest tests need the tag guides. The script .ci/run runs them before a change lands.
+// The slowest tests need the build tag "guides". .ci/run runs them before a change lands.
 
-// TestOperationsGuide runs the commands in docs/operations.md, from the founding of a network until
-// an institution leaves it. In a minute and a half, the nodes of three computers start, fail and
-// come back.
-func TestOperationsGuide(t *testing.T) { typeGuide(t, "../../docs/operations.md", 15) }
+// TestOperationsGuide runs the commands in docs/operations.md, from founding a network to an
+// institution's exit. It takes about 90 seconds, during which the nodes of three machines start,
+// fail and recover.
+func TestOperationsGuide(t *testing.T) { runWholeGuide(t, "../../docs/operations.md", 15) }
 
-// TestUpgradingGuide runs the commands in docs/upgrading.md, in a network of the last release.
+// TestUpgradingGuide runs the commands in docs/upgrading.md against a network of the last release.
 func TestUpgradingGuide(t *testing.T) {
-	program := programOfRelease(t)
-	typeGuideAfter(t, fmt.Sprintf("mkdir older && ln -s '%s' older/risknet-older && export PATH=$PWD/older:$PATH\n", program), "../../docs/upgrading.md", 7)
+	program := releasedBinary(t)
+	runWholeGuideWithSetup(t, fmt.Sprintf("mkdir older && ln -s '%s' older/risknet-older && export PATH=$PWD/older:$PATH\n", program), "../../docs/upgrading.md", 7)
 }
 
-// lastRelease is the commit whose program runs before the upgrade.
+// lastRelease is the commit to upgrade from.
 const lastRelease = "e40fe86b"
 
-// programOfRelease returns the path of the last release's program. RISKNET_RELEASED names it; otherwise it is built
-// from the history.
-func programOfRelease(t *testing.T) string {
+// releasedBinary returns the path of the last release's binary. It uses $RISKNET_RELEASED if set,
+// and otherwise builds the binary from git history.
+func releasedBinary(t *testing.T) string {
 	t.Helper()
 	if program := os.Getenv("RISKNET_RELEASED"); program != "" {
 		return program
@@ -52,18 +52,20 @@ func programOfRelease(t *testing.T) string {
 	return filepath.Join(dir, "risknet-released")
 }
 
-// TestSigningGuide runs the commands in docs/signing.md, in which two persons sign one command
-// after the other.
-func TestSigningGuide(t *testing.T) { typeGuide(t, "../../docs/signing.md", 5) }
+// TestSigningGuide runs the commands in docs/signing.md, in which two people sign a command in
+// turn.
+func TestSigningGuide(t *testing.T) { runWholeGuide(t, "../../docs/signing.md", 5) }
 
 // TestLongScripts runs the scripts that take longest.
 func TestLongScripts(t *testing.T) { runScripts(t, "testdata/script/long") }
 
-// typeGuide runs all commands of a page in one shell, as if a reader typed the whole page.
-func typeGuide(t *testing.T, path string, minBlocks int) { typeGuideAfter(t, "", path, minBlocks) }
+// runWholeGuide runs all commands on a page in one shell, as a reader would.
+func runWholeGuide(t *testing.T, path string, minBlocks int) {
+	runWholeGuideWithSetup(t, "", path, minBlocks)
+}
 
-// typeGuideAfter does the same as typeGuide, but first runs further commands that the page does not have.
-func typeGuideAfter(t *testing.T, firstCommands, path string, minBlocks int) {
+// runWholeGuideWithSetup is like runWholeGuide, but runs the setup commands first.
+func runWholeGuideWithSetup(t *testing.T, setup, path string, minBlocks int) {
 	t.Helper()
 	t.Parallel() // most of the time, the test waits for elections
 	text, err := os.ReadFile(path)
@@ -76,30 +78,31 @@ func typeGuideAfter(t *testing.T, firstCommands, path string, minBlocks int) {
 	}
 	dir := t.TempDir()
 	t.Cleanup(func() {
-		if p, err := testnet.Load(filepath.Join(dir, "net")); err == nil {
-			if err := p.Down(); err != nil {
+		if plan, err := testnet.Load(filepath.Join(dir, "net")); err == nil {
+			if err := plan.Down(); err != nil {
 				t.Error(err)
 			}
 		}
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
-	out, err := runGuide(ctx, dir, firstCommands+guideScript(blocks))
+	out, err := runGuide(ctx, dir, setup+guideScript(blocks))
 	if err == nil {
 		return
 	}
-	number, printed := out, ""
+	blockNumber, blockOutput := out, ""
 	if i := strings.LastIndex(out, blockMark); i >= 0 {
-		number, printed, _ = strings.Cut(out[i+len(blockMark):], "\n")
+		blockNumber, blockOutput, _ = strings.Cut(out[i+len(blockMark):], "\n")
 	}
-	failedBlock, convErr := strconv.Atoi(number)
+	failedBlock, convErr := strconv.Atoi(blockNumber)
 	if convErr != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	t.Fatalf("%s:%d: %v\n%s--- which printed\n%s", path, blocks[failedBlock].line, err, blocks[failedBlock].text, printed)
+	t.Fatalf("%s:%d: %v\n%s--- which printed\n%s", path, blocks[failedBlock].line, err, blocks[failedBlock].text, blockOutput)
 }
 
-// guideScript prints a mark before each block, so that a failed block can be shown with its output.
+// guideScript joins blocks into a script. The script prints a marker before each block, so that a
+// failure can be traced to its block.
 func guideScript(blocks []guideBlock) string {
 	script := "set -euo pipefail\n"
 	for i, b := range blocks {

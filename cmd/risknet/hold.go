@@ -34,14 +34,14 @@ func direction(received bool) string {
 	return "sent"
 }
 
-// printHold prints a hold (a request of one institution to another not to pay out the money of an
-// order) with all details: the request, its state, the next step, the reason and the answer.
+// printHold prints all details of a hold. A hold is one institution's request that another not pay
+// out an order yet.
 func printHold(w io.Writer, h *apiv1.Hold) {
-	request := "you ask " + h.Partner
+	requestText := "you ask " + h.Partner
 	if h.Received {
-		request = h.Partner + " asks you"
+		requestText = h.Partner + " asks you"
 	}
-	fmt.Fprintf(w, "%s  %s to hold %s of order %s\n", h.Id, request, partner.Amount(h.Amount, h.Currency), oneLine(h.Order))
+	fmt.Fprintf(w, "%s  %s to hold %s of order %s\n", h.Id, requestText, partner.Amount(h.Amount, h.Currency), oneLine(h.Order))
 	fmt.Fprintf(w, "  %s\n", holdText(h))
 	fmt.Fprintf(w, "  why: %s\n", reasonText(h.Code, h.Words))
 	if h.Reference != "" {
@@ -55,18 +55,18 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 	}
 }
 
-// reasonText returns the number and the name of a risk type, followed by the note about it.
-func reasonText(code uint32, words string) string {
+// reasonText formats a risk type's number and name, followed by the sender's note.
+func reasonText(code uint32, comment string) string {
 	riskType, _ := risk.RiskTypeOf(uint16(code))
 	text := strings.TrimSpace(fmt.Sprintf("%d %s", code, riskType.English))
-	if words != "" {
-		text += ": " + oneLine(words)
+	if comment != "" {
+		text += ": " + oneLine(comment)
 	}
 	return text
 }
 
-// localTimeIfSet formats a time in the time zone of this computer, in which the flag --until is
-// read too. It returns an empty text for zero.
+// localTimeIfSet formats Unix milliseconds in the local time zone, which --until also uses. It
+// returns "" for zero.
 func localTimeIfSet(millis int64) string {
 	if millis == 0 {
 		return ""
@@ -74,8 +74,8 @@ func localTimeIfSet(millis int64) string {
 	return localTime(millis)
 }
 
-// holdText returns the state of a hold and the next step. If the partner has not received the last
-// message yet, it also says why.
+// holdText describes a hold's state and next step. If the last message is still undelivered, it
+// also says why.
 func holdText(h *apiv1.Hold) string {
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
 		return "not asked yet: " + oneLine(h.Waits)
@@ -107,8 +107,8 @@ func holdState(h *apiv1.Hold) string {
 	return fmt.Sprintf("%s at %s", state, localTimeIfSet(h.EndedAtMs))
 }
 
-// nextStepText returns the next step for a hold. If there is none, the text is empty, or says that
-// a later end was refused.
+// nextStepText describes the next step for a hold, or reports a refused extension. It returns "" if
+// there is nothing to say.
 func nextStepText(h *apiv1.Hold) string {
 	switch {
 	case h.ToDo == partner.ToLookUp:
@@ -133,7 +133,7 @@ func nextStepText(h *apiv1.Hold) string {
 	return ""
 }
 
-// holdFilter has the flags that select holds.
+// holdFilter holds the flags that filter a list of holds.
 type holdFilter struct {
 	filter         apiv1.ListHoldsRequest
 	received, sent bool
@@ -154,30 +154,30 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	return f
 }
 
-func (f *holdFilter) request(ctx context.Context, c *client.Client) (*apiv1.ListHoldsRequest, error) {
-	in := &f.filter
+func (f *holdFilter) buildRequest(ctx context.Context, c *client.Client) (*apiv1.ListHoldsRequest, error) {
+	req := &f.filter
 	if f.received != f.sent {
-		in.Direction = direction(f.received)
+		req.Direction = direction(f.received)
 	}
-	if number, err := client.OrderNumber(in.Order); err == nil {
-		in.Order = number
+	if number, err := client.OrderNumber(req.Order); err == nil {
+		req.Order = number
 	}
-	name, err := findListedPartner(ctx, c, in.Partner, func() (bool, error) { return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: in.Partner}) })
+	name, err := findListedPartner(ctx, c, req.Partner, func() (bool, error) { return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner}) })
 	if err != nil {
 		return nil, err
 	}
-	in.Partner = name
-	return in, nil
+	req.Partner = name
+	return req, nil
 }
 
-// waitForRequest returns the request for the selected holds. If the node does not answer yet,
-// waitForRequest tries again until it does, because a settlement system may start before its node.
+// waitForRequest is like buildRequest, but retries until the node answers, because a settlement
+// system may start before its node.
 func (f *holdFilter) waitForRequest(ctx context.Context, c *client.Client) (*apiv1.ListHoldsRequest, error) {
 	for {
-		in, err := f.request(ctx, c)
-		call, isCallError := errors.AsType[*client.CallError](err)
-		if !isCallError || !call.Temporary() {
-			return in, err
+		req, err := f.buildRequest(ctx, c)
+		callErr, isCallError := errors.AsType[*client.CallError](err)
+		if !isCallError || !callErr.Temporary() {
+			return req, err
 		}
 		select {
 		case <-ctx.Done():
@@ -187,9 +187,9 @@ func (f *holdFilter) waitForRequest(ctx context.Context, c *client.Client) (*api
 	}
 }
 
-// hasHolds reports whether any hold passes a filter.
-func hasHolds(ctx context.Context, c *client.Client, in *apiv1.ListHoldsRequest) (found bool, err error) {
-	err = c.Holds(ctx, in, func(*apiv1.Hold) error { found = true; return io.EOF })
+// hasHolds reports whether any hold matches req.
+func hasHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest) (found bool, err error) {
+	err = c.Holds(ctx, req, func(*apiv1.Hold) error { found = true; return io.EOF })
 	if found {
 		err = nil
 	}
@@ -204,34 +204,34 @@ an order, show only these, with all details.`,
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			in, err := flags.request(cmd.Context(), c)
+			req, err := flags.buildRequest(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			named := &apiv1.ListHoldsRequest{}
+			argFilter := &apiv1.ListHoldsRequest{}
 			if len(args) == 1 {
-				if named, err = findHoldFilter(cmd.Context(), c, args[0]); err != nil {
+				if argFilter, err = findHoldFilter(cmd.Context(), c, args[0]); err != nil {
 					return err
 				}
-				in.Id, in.Order = named.Id, named.Order
+				req.Id, req.Order = argFilter.Id, argFilter.Order
 			}
-			var list []*apiv1.Hold
-			if err := c.Holds(cmd.Context(), in, func(h *apiv1.Hold) error {
-				list = append(list, h)
+			var holds []*apiv1.Hold
+			if err := c.Holds(cmd.Context(), req, func(h *apiv1.Hold) error {
+				holds = append(holds, h)
 				return nil
 			}); err != nil {
 				return err
 			}
-			return emit(cmd, fields.Hold.Objects(list), func(w io.Writer) {
+			return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 				switch {
 				case len(args) == 0:
-					printHolds(w, list, in.ToDo)
-				case len(list) == 0 && in.ToDo:
+					printHolds(w, holds, req.ToDo)
+				case len(holds) == 0 && req.ToDo:
 					fmt.Fprintf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
-				case len(list) == 0:
+				case len(holds) == 0:
 					fmt.Fprintf(w, "no hold of %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
 				default:
-					for _, h := range list {
+					for _, h := range holds {
 						printHold(w, h)
 					}
 				}
@@ -241,35 +241,35 @@ an order, show only these, with all details.`,
 	return cmd
 }
 
-// findHoldFilter returns a filter for the holds that the user has named. The text is the id of a hold or
-// the number of an order. If no hold matches, findHoldFilter returns an error.
+// findHoldFilter returns a filter for text, which is a hold id or an order number. It returns an
+// error if no hold matches.
 func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.ListHoldsRequest, error) {
 	filters := []*apiv1.ListHoldsRequest{{Order: text}}
 	if number, err := client.OrderNumber(text); err == nil {
 		filters[0].Order = number
 	}
-	if isHoldID(text) { // the text can still be the number of an order
+	if isHoldID(text) { // an order number can look like a hold id
 		filters = append([]*apiv1.ListHoldsRequest{{Id: text}}, filters...)
 	}
-	for _, in := range filters {
-		if found, err := hasHolds(ctx, c, in); found || err != nil {
-			return in, err
+	for _, req := range filters {
+		if found, err := hasHolds(ctx, c, req); found || err != nil {
+			return req, err
 		}
 	}
 	return nil, bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is neither the id nor the order of a hold here; see risknet hold list", text)
 }
 
-func printHolds(w io.Writer, list []*apiv1.Hold, onlyOpenTasks bool) {
-	if len(list) == 0 && onlyOpenTasks {
+func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
+	if len(holds) == 0 && onlyOpenTasks {
 		fmt.Fprintln(w, "your settlement system has nothing to do")
 		return
 	}
-	if len(list) == 0 {
+	if len(holds) == 0 {
 		fmt.Fprintln(w, "there is no such hold")
 		return
 	}
 	var lines []table.Row
-	for _, h := range list {
+	for _, h := range holds {
 		lines = append(lines, table.Row{h.Id, direction(h.Received), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
 	}
 	printTable(w, table.Row{"id", "", "partner", "order", "amount", "state"}, lines)
@@ -298,12 +298,12 @@ JSON, which waits for a change for up to waitMs.`,
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			in, err := flags.waitForRequest(cmd.Context(), c)
+			req, err := flags.waitForRequest(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
 			out := newRowWriter(cmd)
-			err = c.FollowHolds(cmd.Context(), in, func(h *apiv1.Hold) error {
+			err = c.FollowHolds(cmd.Context(), req, func(h *apiv1.Hold) error {
 				if format == "human" {
 					printHold(cmd.OutOrStdout(), h)
 					return nil

@@ -13,52 +13,53 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// newHoldAnswerCommand returns a command that answers a request for a hold: another institution asks not to pay out the money of
-// an order. The command accepts several holds if the text use ends in "...". The function flags adds the flags of the
-// answer to the command. It returns a function that later reads the values of these flags into the answer, when the
-// currency of the hold is known.
-func newHoldAnswerCommand(use, short, long, example string, flags func(*cobra.Command, *apiv1.AnswerHoldRequest) (complete func(currency string) error)) *cobra.Command {
+// newHoldAnswerCommand returns a command that answers another institution's request not to pay out
+// an order. If the usage line ends in "...", the command accepts several holds.
+//
+// addFlags registers the answer's flags. It returns a callback that copies their values into the
+// request once the hold's currency is known.
+func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra.Command, *apiv1.AnswerHoldRequest) (applyFlags func(currency string) error)) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1)}
 	if strings.HasSuffix(use, "...") {
 		cmd.Args = cobra.MinimumNArgs(1)
 	}
-	in := &apiv1.AnswerHoldRequest{}
-	complete := flags(cmd, in)
-	cmd.Flags().StringVar(&in.Words, "note", "", "a note for the partner; personal numbers are masked")
+	req := &apiv1.AnswerHoldRequest{}
+	applyFlags := addFlags(cmd, req)
+	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the partner; personal numbers are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := validateNote(in.Words); err != nil {
+		if err := validateNote(req.Words); err != nil {
 			return err
 		}
 		return changeHolds(cmd, args, func(c *client.Client, name string) (h *apiv1.Hold, err error) {
-			if in.Id, err = findHoldID(cmd.Context(), c, name, cmd.Name()); err != nil {
+			if req.Id, err = findHoldID(cmd.Context(), c, name, cmd.Name()); err != nil {
 				return nil, err
 			}
 			currency := ""
-			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: in.Id}, func(h *apiv1.Hold) error { currency = h.Currency; return nil }); err != nil {
+			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error { currency = h.Currency; return nil }); err != nil {
 				return nil, err
 			}
-			if err := complete(currency); err != nil {
+			if err := applyFlags(currency); err != nil {
 				return nil, err
 			}
-			return c.AnswerHold(cmd.Context(), in)
+			return c.AnswerHold(cmd.Context(), req)
 		})
 	}
 	return cmd
 }
 
-// answerWithoutFlags returns the argument flags of newHoldAnswerCommand for an answer that needs no flags.
+// answerWithoutFlags returns an addFlags function for an answer that takes no flags.
 func answerWithoutFlags(answer string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
-	return func(_ *cobra.Command, in *apiv1.AnswerHoldRequest) func(string) error {
-		return func(string) error { in.Answer = answer; return nil }
+	return func(_ *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+		return func(string) error { req.Answer = answer; return nil }
 	}
 }
 
-// answerWithReason returns the argument flags of newHoldAnswerCommand for an answer with the flag --reason.
+// answerWithReason returns an addFlags function for an answer that takes --reason.
 func answerWithReason(answer string, reasons []string, usage string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
-	return func(cmd *cobra.Command, in *apiv1.AnswerHoldRequest) func(string) error {
-		cmd.Flags().StringVar(&in.Reason, "reason", "", usage+": "+strings.Join(reasons, ", "))
+	return func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+		cmd.Flags().StringVar(&req.Reason, "reason", "", usage+": "+strings.Join(reasons, ", "))
 		_ = cmd.RegisterFlagCompletionFunc("reason", cobra.FixedCompletions(reasons, cobra.ShellCompDirectiveNoFileComp))
-		return answerWithoutFlags(answer)(cmd, in)
+		return answerWithoutFlags(answer)(cmd, req)
 	}
 }
 
@@ -80,22 +81,22 @@ func newHoldPlaceCommand() *cobra.Command {
 Name the institution whose customer paid the order, and the whole amount of the order. Money is held
 only for an order that a customer of the asking institution has paid, and never more than was paid.`,
 		"  risknet hold place "+exampleHold+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
-		func(cmd *cobra.Command, in *apiv1.AnswerHoldRequest) func(string) error {
+		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 			heldAmount, orderAmount := addMoneyFlags(cmd, "amount", "held amount"), addMoneyFlags(cmd, "order-amount", "whole amount of the order")
-			cmd.Flags().StringVar(&in.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
+			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
 			until := cmd.Flags().String("until", "", "end of the hold, if it is earlier than requested: a `date` or time")
 			requireFlags(cmd, "paid-by")
 			return func(currency string) (err error) {
-				in.Answer = partner.Held
+				req.Answer = partner.Held
 				if *until != "" {
-					if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
+					if req.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
 						return bilingualUsage("--until 的时间无法识别，请按 2026-12-31 18:00 填写", "until: %v", err)
 					}
 				}
-				if in.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
+				if req.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
 					return err
 				}
-				in.OrderAmount, err = orderAmount.minorUnits(currency, "order-amount")
+				req.OrderAmount, err = orderAmount.minorUnits(currency, "order-amount")
 				return err
 			}
 		})
@@ -129,19 +130,19 @@ func newHoldNoticeCommand() *cobra.Command {
 		Long: `Write a notice to the merchant whose money is held: how much and until when, why, and how to object.
 It does not name the institution that has asked.`,
 		Example: "  risknet hold notice " + exampleHold + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
-	in := &apiv1.GetHoldNoticeRequest{}
-	cmd.Flags().StringVar(&in.Language, "lang", "", "zh or en (default by LANG)")
-	cmd.Flags().StringVar(&in.Contact, "contact", "", "where the merchant can object: an address, a phone number")
+	req := &apiv1.GetHoldNoticeRequest{}
+	cmd.Flags().StringVar(&req.Language, "lang", "", "zh or en (default by LANG)")
+	cmd.Flags().StringVar(&req.Contact, "contact", "", "where the merchant can object: an address, a phone number")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if in.Language == "" {
-			in.Language = inLocale("en", "zh")
+		if req.Language == "" {
+			req.Language = inLocale("en", "zh")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			var err error
-			if in.Id, err = findHoldID(cmd.Context(), c, args[0], cmd.Name()); err != nil {
+			if req.Id, err = findHoldID(cmd.Context(), c, args[0], cmd.Name()); err != nil {
 				return err
 			}
-			text, err := c.HoldNotice(cmd.Context(), in)
+			text, err := c.HoldNotice(cmd.Context(), req)
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// amountFlags has the two flags for an amount: in minor units, or as a decimal number.
+// amountFlags holds an amount given either in minor units or as a decimal number.
 type amountFlags struct {
 	minor   int64
 	decimal string
@@ -29,7 +29,6 @@ func addMoneyFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 	return m
 }
 
-// minorUnits returns the amount in minor units.
 func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 	if (m.decimal == "") == (m.minor == 0) {
 		return 0, bilingualUsage("请填写金额：--%s-decimal 500.00（元），或 --%s 50000（分）", "%s: give --%s-decimal 500.00, or --%s 50000 in minor units", name, name, name)
@@ -44,7 +43,7 @@ func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 	return minor, nil
 }
 
-// addCodeFlags adds the flags for the risk type that is the reason of a request.
+// addCodeFlags adds the flags that specify a request's risk type.
 func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 	code := &riskTypeFlag{}
 	cmd.Flags().Var(code, "code", "reason: the `number` or name of a risk type (risknet codes; required)")
@@ -52,40 +51,41 @@ func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 	return code
 }
 
-// holdDefaults has the values from the flags for requests for holds. If the file has no value for an
-// order, the value from the flag is used.
+// holdDefaults holds the flag values for hold requests. They apply wherever the file provides no
+// value.
 type holdDefaults struct {
-	texts fields.Texts
-	money amountFlags
-	types *typeReader
+	texts     fields.Texts
+	amount    amountFlags
+	riskTypes *riskTypeReader
 	// unreadMerchants is the number of lines whose cell for the merchant is no identifier.
 	unreadMerchants int
 }
 
-// request makes a request for a hold from the texts for one order. It returns an error if a text is
-// not valid, or if two texts exclude each other.
-func (defaults *holdDefaults) request(texts fields.Texts) (in *apiv1.AskHoldRequest, err error) {
-	if err := cmp.Or(defaults.types.replaceName(texts), validateReference(texts)); err != nil {
+// buildRequest builds a hold request from the field values for one order. It fails if a value is
+// invalid or two values conflict.
+func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHoldRequest, err error) {
+	if err := cmp.Or(defaults.riskTypes.replaceName(texts), validateReference(texts)); err != nil {
 		return nil, err
 	}
 	form, usesAmountFlags := fields.HoldRequestForm, texts["amount"] == ""
 	if usesAmountFlags {
 		form = form.Without("amount")
 	}
-	in = &apiv1.AskHoldRequest{}
-	if err := form.Read(in, texts); err != nil {
+	req = &apiv1.AskHoldRequest{}
+	if err := form.Read(req, texts); err != nil {
 		return nil, err
 	}
-	if in.Reference != "" && in.Hours != 0 {
+	if req.Reference != "" && req.Hours != 0 {
 		return nil, bilingualUsage("--hours 不能与 --reference 同时使用：凭文书止付至 --until 指定的日期，请去掉 --hours", "hours: cannot be used with --reference, because the money is then held until the date of --until; leave --hours out")
 	}
 	if usesAmountFlags {
-		in.Amount, err = defaults.money.minorUnits(in.Currency, "amount")
+		req.Amount, err = defaults.amount.minorUnits(req.Currency, "amount")
 	}
-	return in, err
+	return req, err
 }
 
-// validateReference refuses a document of police or a court without its date, and a date without its document.
+// validateReference requires that a police or court reference and its end date be given together.
+// It also resolves a relative end date in texts.
 func validateReference(texts fields.Texts) error {
 	if (texts["reference"] == "") != (texts["until"] == "") {
 		return bilingualUsage("--reference 与 --until 须同时填写，即文书编号及其载明的截止日期", "reference: --reference and --until belong together; give the number of the document and the date in it")
@@ -94,7 +94,7 @@ func validateReference(texts fields.Texts) error {
 	return nil
 }
 
-// validateNote refuses a note for a partner that is too long.
+// validateNote returns a usage error if the note is too long.
 func validateNote(note string) error {
 	if err := fields.ValidNote(note); err != nil {
 		return usageError{err}
@@ -125,8 +125,8 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 	cmd.Flags().StringVar(&f.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
 	f.table = addTableFlags(cmd, tableFormats)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), money: *amount}
-		if defaults.types, err = newTypeReader(cmd); err != nil {
+		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
+		if defaults.riskTypes, err = newRiskTypeReader(cmd); err != nil {
 			return err
 		}
 		defaults.texts["code"] = code.text
@@ -152,26 +152,26 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 		if defaults.texts["order"], err = client.OrderNumber(args[0]); err != nil {
 			return err
 		}
-		in, err := defaults.request(defaults.texts)
+		req, err := defaults.buildRequest(defaults.texts)
 		if err != nil {
 			return usageError{err}
 		}
-		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return askOneHold(cmd, c, in) })
+		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return askOneHold(cmd, c, req) })
 	}
 	return cmd
 }
 
 // askOneHold sends one request, and waits until the partner has received it.
-func askOneHold(cmd *cobra.Command, c *client.Client, in *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
-	if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
+func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
+	if req.Partner, err = findPartner(cmd, c, req.Partner); err != nil {
 		return nil, err
 	}
-	holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{in})
+	holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{req})
 	if err != nil {
 		return nil, err
 	}
 	hold := holds[0]
-	if in.Merchant != "" && len(hold.MerchantTokens) == 0 {
+	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
 		noteLostMerchants(cmd, 1)
 	}
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
@@ -192,30 +192,30 @@ func changeHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold, erro
 	return changeHolds(cmd, []string{""}, func(c *client.Client, _ string) (*apiv1.Hold, error) { return call(c) })
 }
 
-// changeHolds sends a request about each named hold, and prints the holds that the node returns. If
-// one request fails, the others are still sent.
+// changeHolds invokes call for each name and prints the resulting holds. It continues after a
+// failure.
 func changeHolds(cmd *cobra.Command, names []string, call func(c *client.Client, name string) (*apiv1.Hold, error)) error {
 	return withNode(cmd, func(c *client.Client) error {
-		list, faults := []*apiv1.Hold{}, []error{}
+		holds, errs := []*apiv1.Hold{}, []error{}
 		for _, name := range names {
 			h, err := call(c, name)
 			switch {
 			case err == nil:
-				list = append(list, h)
+				holds = append(holds, h)
 			case len(names) == 1:
 				return err
 			default:
-				faults = append(faults, fmt.Errorf("%s: %w", name, err))
+				errs = append(errs, fmt.Errorf("%s: %w", name, err))
 			}
 		}
 		if len(names) == 1 {
-			return emit(cmd, fields.Hold.Object(list[0]), func(w io.Writer) { printHold(w, list[0]) })
+			return emit(cmd, fields.Hold.Object(holds[0]), func(w io.Writer) { printHold(w, holds[0]) })
 		}
-		return errors.Join(emit(cmd, fields.Hold.Objects(list), func(w io.Writer) {
-			for _, h := range list {
+		return errors.Join(emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+			for _, h := range holds {
 				printHold(w, h)
 			}
-		}), errors.Join(faults...))
+		}), errors.Join(errs...))
 	})
 }
 

@@ -9,12 +9,11 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// openRows opens a table of orders. If a flag gives a value for all lines, the column for this value
-// can be missing.
+// openRows opens a table of orders. A column is optional if a flag supplies its value.
 func (defaults *holdDefaults) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	columns := fields.HoldRequestForm.Columns()
 	for i, f := range columns {
-		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.money == (amountFlags{}))
+		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.amount == (amountFlags{}))
 	}
 	options.RefusesHiddenRows = true
 	rows, err := client.NewRowReader(in, options.WithFields(columns))

@@ -10,9 +10,9 @@ import (
 
 var member2Defaults = holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": "CNY", "code": "12"}}
 
-// A table can have two columns that fit one field. For example, the merchant and the acquirer have
-// different numbers for an order, and the partner knows only the second. The whole amount of an
-// order is not the amount to hold.
+// Two columns of a table can match the same field. For example, the merchant and the acquirer
+// number an order differently, and the partner knows only the acquirer's number. Likewise, the
+// order amount is not the amount to hold.
 func TestMoreSpecificColumnIsReadInAnyOrder(t *testing.T) {
 	for name, test := range map[string]struct {
 		table, order string
@@ -27,64 +27,64 @@ func TestMoreSpecificColumnIsReadInAnyOrder(t *testing.T) {
 		"the amount to hold first":         {"订单号,止付金额(元),订单金额(元)\nG-1,50,500\n", "G-1", 5000, `"订单金额(元)" is not used`},
 		"an unused amount in thousands":    {"订单号,止付金额(元),订单金额(万元)\nG-1,50,500\n", "G-1", 5000, "is not used"},
 	} {
-		flags := member2Defaults
-		lines, notes, err := readHoldFileWith(t, test.table, &flags)
+		defaults := member2Defaults
+		lines, notes, err := readHoldFileWithColumns(t, test.table, &defaults)
 		if err != nil || len(lines) != 1 {
-			t.Errorf("%s: %d lines, %v", name, len(lines), err)
+			t.Errorf("%s: got %d lines, error %v", name, len(lines), err)
 			continue
 		}
-		if in := lines[0].request; in.Order != test.order || in.Amount != test.amount || !strings.Contains(notes, test.notes) || test.notes == "" && notes != "" {
-			t.Errorf("%s: %v, notes %q", name, in, notes)
+		if req := lines[0].request; req.Order != test.order || req.Amount != test.amount || !strings.Contains(notes, test.notes) || test.notes == "" && notes != "" {
+			t.Errorf("%s: got %v, notes %q", name, req, notes)
 		}
 	}
 }
 
 func TestMissingOrderIsNotReadFromAnotherColumn(t *testing.T) {
-	flags := member2Defaults
-	if _, err := readHoldFile(t, "订单号,商户订单号,金额\nG-1,M-1,5\n,M-2,6\nG-3,M-3,7\n", &flags); err == nil || !strings.Contains(err.Error(), `line 3, column "订单号": order: is missing`) {
+	defaults := member2Defaults
+	if _, err := readHoldFile(t, "订单号,商户订单号,金额\nG-1,M-1,5\n,M-2,6\nG-3,M-3,7\n", &defaults); err == nil || !strings.Contains(err.Error(), `line 3, column "订单号": order: is missing`) {
 		t.Error(err)
 	}
 }
 
 func TestAmbiguousColumnsNeedAFlag(t *testing.T) {
 	for header, column := range map[string]string{"订单号,交易流水号,金额": "交易流水号=order", "金额,订单号,涉案金额": "涉案金额=amount", "订单号,金额,amount": "amount=amount"} {
-		flags := member2Defaults
+		defaults := member2Defaults
 		table := header + "\n1,2,3\n"
-		if _, err := readHoldFile(t, table, &flags); err == nil || !strings.Contains(err.Error(), "--column '"+column+"'") {
-			t.Errorf("%s: %v", header, err)
+		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "--column '"+column+"'") {
+			t.Errorf("%s: got %v", header, err)
 			continue
 		}
-		lines, _, err := readHoldFileWith(t, table, &flags, column)
+		lines, _, err := readHoldFileWithColumns(t, table, &defaults, column)
 		if err != nil || len(lines) != 1 {
-			t.Errorf("%s: %v", header, err)
+			t.Errorf("%s: got %v", header, err)
 			continue
 		}
-		if in := lines[0].request; strings.HasSuffix(column, "order") && in.Order != "2" || strings.HasSuffix(column, "amount") && in.Amount != 300 {
-			t.Errorf("%s: %v", header, in)
+		if req := lines[0].request; strings.HasSuffix(column, "order") && req.Order != "2" || strings.HasSuffix(column, "amount") && req.Amount != 300 {
+			t.Errorf("%s: got %v", header, req)
 		}
 	}
 }
 
 func TestAmountsInThousandsAreRefused(t *testing.T) {
 	for _, table := range []string{"订单号,金额(万元)\nG-1,5\n", "订单号,金额（千元）\nG-1,5\n", "单位：万元\n订单号,金额\nG-1,5\n"} {
-		flags := member2Defaults
-		if _, err := readHoldFile(t, table, &flags); err == nil || !strings.Contains(err.Error(), "write out each amount") {
-			t.Errorf("%s: %v", table, err)
+		defaults := member2Defaults
+		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "write out each amount") {
+			t.Errorf("%s: got %v", table, err)
 		}
 	}
 }
 
 func TestCurrencyInATitleMustMatchTheFlag(t *testing.T) {
-	flags := member2Defaults
-	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &flags); err == nil || !strings.Contains(err.Error(), `currency: is CNY, and the title "金额(美元)" says USD`) {
+	defaults := member2Defaults
+	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: is CNY, and the title "金额(美元)" says USD`) {
 		t.Error(err)
 	}
 	if _, err := readHoldFile(t, "订单号,金额(美元),币种\nG-1,5,CNY\n", &holdDefaults{texts: fields.Texts{"partner": "member-2", "code": "12"}}); err == nil || !strings.Contains(err.Error(), `line 2, column "币种": currency: is CNY`) {
 		t.Error(err)
 	}
 	for _, currency := range []string{"USD", ""} {
-		flags := holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": currency, "code": "12"}}
-		if lines, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &flags); err != nil || lines[0].request.Currency != "USD" {
+		defaults := holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": currency, "code": "12"}}
+		if lines, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err != nil || lines[0].request.Currency != "USD" {
 			t.Error(err)
 		}
 	}
@@ -109,17 +109,17 @@ func TestCommonColumnTitlesAreRecognised(t *testing.T) {
 			}
 			lines, err := readHoldFile(t, header+",币种\n"+line+",人民币\n", &holdDefaults{texts: fields.Texts{"code": "12"}})
 			if err != nil || len(lines) != 1 {
-				t.Errorf("%s: %v", title, err)
+				t.Errorf("%s: got %v", title, err)
 				continue
 			}
-			if in := lines[0].request; in.Order != "G-1" || in.Amount != 500 || in.Partner != "member-2" || in.Reference != "X-1" || in.UntilMs == 0 || in.Currency != "CNY" {
-				t.Errorf("%s: %v", title, in)
+			if req := lines[0].request; req.Order != "G-1" || req.Amount != 500 || req.Partner != "member-2" || req.Reference != "X-1" || req.UntilMs == 0 || req.Currency != "CNY" {
+				t.Errorf("%s: got %v", title, req)
 			}
 		}
 	}
 }
 
-// The console exports its page of holds as a table, in English or Chinese.
+// The console exports its list of holds as a table, in English or Chinese.
 func TestHoldTableOfTheConsoleCanBeRead(t *testing.T) {
 	for language, table := range map[string]string{
 		"en": "Id,Asked at,Direction,Partner,Order,Currency,Amount asked for,Amount held,State,Reason,Next step,By when,Risk type,Words,Reference of police or court,Answer of the acquirer,Ended on,Why the partner does not have it yet\n" +
@@ -129,50 +129,50 @@ func TestHoldTableOfTheConsoleCanBeRead(t *testing.T) {
 	} {
 		lines, err := readHoldFile(t, table, &holdDefaults{})
 		if err != nil || len(lines) != 1 {
-			t.Errorf("%s: %v", language, err)
+			t.Errorf("%s: got %v", language, err)
 			continue
 		}
-		if in := lines[0].request; in.Order != "G-1" || in.Partner != "member-2" || in.Amount != 125000 || in.Words != "deceived" || in.Code != 12 {
-			t.Errorf("%s: %v", language, in)
+		if req := lines[0].request; req.Order != "G-1" || req.Partner != "member-2" || req.Amount != 125000 || req.Words != "deceived" || req.Code != 12 {
+			t.Errorf("%s: got %v", language, req)
 		}
 		table = strings.NewReplacer(",sent,", ",received,", "本机构发出", "本机构收到").Replace(table)
 		if _, err := readHoldFile(t, table, &holdDefaults{}); err == nil || !strings.Contains(err.Error(), "another institution has asked you for this hold") {
-			t.Errorf("%s: %v", language, err)
+			t.Errorf("%s: got %v", language, err)
 		}
 	}
 }
 
 func TestSumBelowTheTableIsLeftOut(t *testing.T) {
 	const table = "序号,订单号,金额,备注\n1,T-1,\"1,250.00\",\n2,T-2,80,\n"
-	for lastLine, fault := range map[string]string{
+	for lastLine, wantErr := range map[string]string{
 		",,1330.00,": "", ",共2笔,1330,": "", "合计,,1330,": "", ",合计,\"1,330.00\",": "", "Total,,¥1330,": "",
 		",,1300,": "order: is missing; give the number", "合计,1330": "", ",T-3,1330,合计": "no sum",
 	} {
-		flags := member2Defaults
-		lines, notes, err := readHoldFileWith(t, table+lastLine+"\n", &flags)
+		defaults := member2Defaults
+		lines, notes, err := readHoldFileWithColumns(t, table+lastLine+"\n", &defaults)
 		switch {
-		case fault == "no sum":
+		case wantErr == "no sum":
 			if err != nil || len(lines) != 3 {
-				t.Errorf("%s: %d lines, %v", lastLine, len(lines), err)
+				t.Errorf("%s: got %d lines, error %v", lastLine, len(lines), err)
 			}
-		case fault != "":
-			if err == nil || !strings.Contains(err.Error(), fault) {
-				t.Errorf("%s: %v, want %s", lastLine, err, fault)
+		case wantErr != "":
+			if err == nil || !strings.Contains(err.Error(), wantErr) {
+				t.Errorf("%s: got %v, want %s", lastLine, err, wantErr)
 			}
 		case err != nil || len(lines) != 2 || !strings.Contains(notes, "line 4 is left out") && !strings.Contains(notes, "left out (1): sums"):
 			t.Errorf("%s: %d lines, %v, notes %q", lastLine, len(lines), err, notes)
 		}
 	}
-	flags := member2Defaults
-	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &flags); err == nil || !strings.Contains(err.Error(), "order: is missing") {
+	defaults := member2Defaults
+	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &defaults); err == nil || !strings.Contains(err.Error(), "order: is missing") {
 		t.Errorf("an order without its number was read as a sum: %v", err)
 	}
 }
 
 func TestAmountsInFenAreRefused(t *testing.T) {
 	for _, table := range []string{"单位：分\n订单号,金额\nG-1,1250\n", "订单号,金额,单位\nG-1,1250,分\n", "订单号,金额\nG-1,1250\n注：金额单位为分\n"} {
-		flags := member2Defaults
-		if _, err := readHoldFile(t, table, &flags); err == nil || !strings.Contains(err.Error(), "is in minor units") {
+		defaults := member2Defaults
+		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "is in minor units") {
 			t.Errorf("%q: %v", table, err)
 		}
 	}

@@ -17,52 +17,54 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Each line of the table asks a partner (another institution) to hold the money of an order. compareWithEarlier finds
-// the partner of each line and the earlier requests about the same order, and compares the line with these requests. It
-// returns an error for each line that the node would refuse.
-func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, lines []holdLine) (faults []error, err error) {
+// compareWithEarlier resolves the partner institution on each line, and compares the line with
+// earlier hold requests for the same order. It returns one error per line that the node would
+// refuse.
+func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, lines []holdLine) (lineErrs []error, err error) {
 	ctx := cmd.Context()
 	names, err := newPartnerNames(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	requests, err := readSentHolds(ctx, c)
+	earlierHolds, err := readSentHolds(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	for i := range lines {
-		l := &lines[i]
-		name, err := names.find(l.request.Partner)
+		line := &lines[i]
+		name, err := names.find(line.request.Partner)
 		if name == "" && err == nil {
-			err = names.unknownError(l.request.Partner)
+			err = names.unknownError(line.request.Partner)
 		}
 		if err != nil {
-			faults = append(faults, lineFault(f.header, l.number, err))
+			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
 			continue
 		}
-		l.request.Partner = name
+		line.request.Partner = name
 		names.noteDeparture(cmd, name)
-		if err := l.compareWithRequests(requests[[2]string{name, l.request.Order}]); err != nil {
-			faults = append(faults, lineFault(f.header, l.number, err))
+		if err := line.compareWithRequests(earlierHolds[[2]string{name, line.request.Order}]); err != nil {
+			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
 		}
 	}
-	return faults, nil
+	return lineErrs, nil
 }
 
 // readSentHolds returns the holds that the institution has asked for, by partner and order.
 func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv1.Hold, error) {
-	requests := map[[2]string][]*apiv1.Hold{}
-	return requests, c.Holds(ctx, &apiv1.ListHoldsRequest{Direction: "sent"}, func(h *apiv1.Hold) error {
+	earlierHolds := map[[2]string][]*apiv1.Hold{}
+	return earlierHolds, c.Holds(ctx, &apiv1.ListHoldsRequest{Direction: "sent"}, func(h *apiv1.Hold) error {
 		key := [2]string{h.Partner, h.Order}
-		requests[key] = append(requests[key], h)
+		earlierHolds[key] = append(earlierHolds[key], h)
 		return nil
 	})
 }
 
-// compareImportance compares two requests about one order. The most important request decides whether a new one is
-// needed: the newest request that has held money or no answer yet, and was not withdrawn. If there is no such
-// request, the newest of all requests decides. An older request with held money counts more than a newer one that has
-// failed, because the money stays held.
+// compareImportance orders the requests for one order. The greatest request determines whether a
+// new one is needed.
+//
+// Active requests rank highest: they are unanswered or hold money, and were not withdrawn. Ties go
+// to the newer request. An older hold thus outranks a newer failed request, because its money is
+// still held.
 func compareImportance(a, b *apiv1.Hold) int {
 	rank := func(h *apiv1.Hold) int {
 		if !h.Withdrawn && (fields.IsHeld(h) || h.State == partner.Asked) {
@@ -73,54 +75,54 @@ func compareImportance(a, b *apiv1.Hold) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.AskedAtMs, b.AskedAtMs))
 }
 
-// compareWithEarlier compares a line with the earlier requests about its order, and decides whether the line is
-// sent.
-func (l *holdLine) compareWithRequests(requests []*apiv1.Hold) error {
-	if len(requests) == 0 {
+// compareWithRequests compares a line with the earlier requests for its order, and decides whether
+// to send it.
+func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
+	if len(earlierHolds) == 0 {
 		return nil
 	}
-	l.earlier = requests
-	decisiveRequest := slices.MaxFunc(requests, compareImportance)
-	field, detail := l.firstDifference(decisiveRequest)
+	line.earlierRequests = earlierHolds
+	decisiveRequest := slices.MaxFunc(earlierHolds, compareImportance)
+	field, detail := line.firstDifference(decisiveRequest)
 	switch {
 	case decisiveRequest.State == partner.Lapsed, decisiveRequest.Withdrawn && decisiveRequest.State != partner.Returned:
-		l.replaced = decisiveRequest
+		line.replaced = decisiveRequest
 	case field == "":
-		l.coveredBy = decisiveRequest
+		line.coveredBy = decisiveRequest
 	case decisiveRequest.State == partner.Asked:
 		return bilingual.Errorf("%[2]s 已收到订单 %[4]s 的止付请求（%[3]s），尚未答复；请删除该行，或先撤回该请求（risknet hold withdraw %[6]s）再重新运行",
 			"%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and run the table again: risknet hold withdraw %s",
 			field, decisiveRequest.Partner, partner.Amount(decisiveRequest.Amount, decisiveRequest.Currency), decisiveRequest.Order, detail, decisiveRequest.Id)
-	case fields.IsHeld(decisiveRequest) && l.request.UntilMs > decisiveRequest.HeldUntilMs:
+	case fields.IsHeld(decisiveRequest) && line.request.UntilMs > decisiveRequest.HeldUntilMs:
 		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s holds money of order %s until %s; remove the line, and extend that hold: risknet hold extend %s", decisiveRequest.Partner, decisiveRequest.Order, localTime(decisiveRequest.HeldUntilMs), decisiveRequest.Id)
-	case fields.IsHeld(decisiveRequest) && field == "amount" && l.request.Reference != "":
+	case fields.IsHeld(decisiveRequest) && field == "amount" && line.request.Reference != "":
 		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s holds money of order %s; to ask for more, leave reference and until empty", decisiveRequest.Partner, decisiveRequest.Order)
-	case (fields.IsHeld(decisiveRequest) || decisiveRequest.State == partner.Returned) && (field != "amount" || l.request.Amount < decisiveRequest.Amount): // the line requests no additional money
-		l.coveredBy, l.unsentField = decisiveRequest, field
+	case (fields.IsHeld(decisiveRequest) || decisiveRequest.State == partner.Returned) && (field != "amount" || line.request.Amount < decisiveRequest.Amount): // the line requests no additional money
+		line.coveredBy, line.unsentField = decisiveRequest, field
 	}
 	return nil
 }
 
-// firstDifference returns the first field in which the line differs from an earlier request, and a
-// text about the value in that request.
-func (l *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
-	text, reference := client.KeptWords(l.request.Words, l.request.Reference)
-	hours := l.request.Hours
+// firstDifference returns the first field in which the line differs from h, and a description of
+// h's value.
+func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
+	text, reference := client.KeptWords(line.request.Words, line.request.Reference)
+	hours := line.request.Hours
 	if hours == 0 && reference == "" {
 		hours = partner.MaxHours
 	}
-	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // by `risknet hold extend`
+	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
 	switch {
-	case l.request.Amount != h.Amount || l.request.Currency != h.Currency:
+	case line.request.Amount != h.Amount || line.request.Currency != h.Currency:
 		return "amount", ""
-	case l.request.Code != h.Code:
+	case line.request.Code != h.Code:
 		return "code", fmt.Sprintf(" because of risk type %d", h.Code)
 	case isExtended:
 	case reference != h.Reference && h.Reference == "":
 		return "reference", " without it"
 	case reference != h.Reference:
 		return "reference", " with " + oneLine(h.Reference)
-	case l.request.UntilMs != h.WantedUntilMs:
+	case line.request.UntilMs != h.WantedUntilMs:
 		return "until", " until " + localTime(h.WantedUntilMs)
 	case hours != h.Hours && reference == "":
 		return "hours", " for " + countText(int(h.Hours), "hour")
@@ -134,8 +136,8 @@ func (l *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 	return "note", " with another note"
 }
 
-// askHolds sends the new requests, and prints the state of all requests.
-func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) error {
+// sendHoldRequests sends the new requests and prints the state of all requests.
+func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) error {
 	sent := sentHolds{}
 	holds, err := sent.send(cmd, c, lines)
 	noteUnsentFields(cmd, lines)
@@ -155,10 +157,10 @@ func askHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) error {
 	}), err)
 }
 
-// sentHolds has the requests that this command has sent.
+// sentHolds tracks the requests that this command sent.
 type sentHolds struct {
 	requests          []*apiv1.Hold
-	withdrawn, lapsed int // requests that repeat a withdrawn or a lapsed request
+	withdrawn, lapsed int // repeats of withdrawn and of lapsed requests
 }
 
 // send sends the requests of the lines that no earlier request covers. It returns the holds in the order of the lines.
@@ -166,13 +168,13 @@ type sentHolds struct {
 func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine) (holds []*apiv1.Hold, err error) {
 	var unsent []int
 	holds = make([]*apiv1.Hold, len(lines))
-	for i, l := range lines {
-		if holds[i] = l.coveredBy; holds[i] == nil {
+	for i, line := range lines {
+		if holds[i] = line.coveredBy; holds[i] == nil {
 			unsent = append(unsent, i)
 		}
 	}
-	m, done := newMeter(cmd, "holds", int64(len(lines))), len(lines)-len(unsent)
-	defer m.finish()
+	progress, done := newMeter(cmd, "holds", int64(len(lines))), len(lines)-len(unsent)
+	defer progress.finish()
 	for part := range slices.Chunk(unsent, partner.MaxGroup) {
 		requests := make([]*apiv1.AskHoldRequest, len(part))
 		for i, index := range part {
@@ -188,7 +190,7 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			break
 		}
 		done += len(part)
-		m.update(done)
+		progress.update(done)
 	}
 	lost := 0
 	for i, h := range holds {
@@ -200,21 +202,21 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 	return slices.DeleteFunc(holds, func(h *apiv1.Hold) bool { return h == nil }), err
 }
 
-func (s *sentHolds) add(l *holdLine, h *apiv1.Hold) {
+func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 	switch {
-	case slices.ContainsFunc(l.earlier, func(known *apiv1.Hold) bool { return known.Id == h.Id }):
+	case slices.ContainsFunc(line.earlierRequests, func(previous *apiv1.Hold) bool { return previous.Id == h.Id }):
 		return
-	case l.replaced != nil && l.replaced.Withdrawn:
+	case line.replaced != nil && line.replaced.Withdrawn:
 		s.withdrawn++
-	case l.replaced != nil:
+	case line.replaced != nil:
 		s.lapsed++
 	}
 	s.requests = append(s.requests, h)
 }
 
 // summary returns a sentence with the number of requests in each state.
-func (s *sentHolds) summary(all []*apiv1.Hold) string {
-	undelivered, newlyUndelivered := undeliveredHolds(all), undeliveredHolds(s.requests)
+func (s *sentHolds) summary(holds []*apiv1.Hold) string {
+	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
 	text := countText(len(s.requests)-len(newlyUndelivered), "hold") + " asked for"
 	switch {
 	case s.withdrawn == 1:
@@ -225,18 +227,18 @@ func (s *sentHolds) summary(all []*apiv1.Hold) string {
 	if s.lapsed > 0 {
 		text += fmt.Sprintf(", %s of them again after nobody had answered", formatCount(s.lapsed))
 	}
-	if earlier := len(all) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); earlier > 0 {
-		text += fmt.Sprintf(", %s had been asked for before", formatCount(earlier))
+	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
+		text += fmt.Sprintf(", %s had been asked for before", formatCount(previousCount))
 	}
 	return text + waitingText(undelivered)
 }
 
-// If the partner has already answered a request, changes to it are not sent. noteUnsentFields names
-// the changed field of each such line.
+// noteUnsentFields reports changed fields that were not sent because the partner had already
+// answered.
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
-	for _, l := range lines {
-		if l.unsentField != "" {
-			note(cmd, "line %d: the %s differs from the request that %s has already answered, so it is not sent; the hold of order %s is %s", l.number, l.unsentField, l.coveredBy.Partner, l.coveredBy.Order, l.coveredBy.State)
+	for _, line := range lines {
+		if line.unsentField != "" {
+			note(cmd, "line %d: the %s differs from the request that %s has already answered, so it is not sent; the hold of order %s is %s", line.number, line.unsentField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
 		}
 	}
 }

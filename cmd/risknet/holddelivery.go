@@ -11,37 +11,35 @@ import (
 )
 
 const (
-	// After sending requests, the command asks the node again and again whether the partners have
-	// received them. firstPause is the pause before the first time. Each pause is twice as long as
-	// the last one, up to longestPause.
-	firstPause   = 50 * time.Millisecond
-	longestPause = time.Second
-	// The command stops waiting if no further request is received for this time: explainedWait if
-	// the node gives a reason for each remaining request, and otherwise longestWait.
-	explainedWait = 2 * time.Second
-	longestWait   = 15 * time.Second
+	// The node is polled for delivery with exponential backoff between these two delays.
+	initialPollDelay = 50 * time.Millisecond
+	maxPollDelay     = time.Second
+	// Polling stops if no request is delivered for stallTimeout. The shorter explainedStallTimeout
+	// applies if the node gives a reason for every undelivered request.
+	explainedStallTimeout = 2 * time.Second
+	stallTimeout          = 15 * time.Second
 )
 
-// awaitDelivery waits until the partners have received all requests, or until no further request was received for
-// some time. The node continues to deliver the remaining requests.
+// awaitDelivery waits until all requests are delivered or delivery stalls. The node keeps retrying
+// any that remain.
 func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
-	lastDelivery, pause := time.Now(), firstPause
-	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; pause = min(2*pause, longestPause) {
-		waited, maxWait := time.Since(lastDelivery), explainedWait
+	lastDelivery, delay := time.Now(), initialPollDelay
+	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; delay = min(2*delay, maxPollDelay) {
+		stalledFor, maxWait := time.Since(lastDelivery), explainedStallTimeout
 		for _, h := range undelivered {
 			if h.Waits == "" {
-				maxWait = longestWait
+				maxWait = stallTimeout
 			}
 		}
-		if waited > maxWait {
+		if stalledFor > maxWait {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(pause):
+		case <-time.After(delay):
 		}
-		if err := lookupHolds(ctx, c, undelivered); err != nil {
+		if err := refreshHolds(ctx, c, undelivered); err != nil {
 			return err
 		}
 		if stillUndelivered := undeliveredHolds(holds); len(stillUndelivered) < len(undelivered) {
@@ -61,18 +59,18 @@ func undeliveredHolds(holds []*apiv1.Hold) (undelivered []*apiv1.Hold) {
 	return undelivered
 }
 
-// lookupHolds reads the present state of the holds from the node. A hold gets a higher cursor with
-// each change. So lookupHolds reads only the holds after the lowest cursor that it knows.
-func lookupHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
-	byID, first := map[string]*apiv1.Hold{}, holds[0].Cursor
+// refreshHolds updates holds in place with their current state. A hold's cursor increases with
+// every change, so it suffices to read from the lowest known cursor.
+func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
+	byID, minCursor := map[string]*apiv1.Hold{}, holds[0].Cursor
 	for _, h := range holds {
-		byID[h.Id], first = h, min(first, h.Cursor)
+		byID[h.Id], minCursor = h, min(minCursor, h.Cursor)
 	}
-	in := &apiv1.ListHoldsRequest{Direction: "sent", After: max(first, 1) - 1}
+	req := &apiv1.ListHoldsRequest{Direction: "sent", After: max(minCursor, 1) - 1}
 	if len(holds) == 1 {
-		in = &apiv1.ListHoldsRequest{Id: holds[0].Id}
+		req = &apiv1.ListHoldsRequest{Id: holds[0].Id}
 	}
-	return c.Holds(ctx, in, func(h *apiv1.Hold) error {
+	return c.Holds(ctx, req, func(h *apiv1.Hold) error {
 		if old := byID[h.Id]; old != nil {
 			old.Cursor, old.State, old.Delivered, old.Waits = h.Cursor, h.State, h.Delivered, h.Waits
 		}
@@ -80,8 +78,8 @@ func lookupHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) err
 	})
 }
 
-// waitingText returns a text with the number of requests that partners have not received yet, and
-// with the reason. It is empty if there are no such requests.
+// waitingText describes how many requests are undelivered, and why. It returns "" if there are
+// none.
 func waitingText(undelivered []*apiv1.Hold) string {
 	if len(undelivered) == 0 {
 		return ""

@@ -25,46 +25,46 @@ If a line is wrong, nothing is sent.
 If the command is interrupted, run it again: it does not repeat requests that were sent. It does repeat a
 request that was withdrawn or has lapsed; if you do not want that, remove the line.`
 
-// holdFile is a table of orders. The user asks other institutions for a hold of each order: they
-// should not pay out its money yet.
+// holdFile is a table of orders. For each order, the user asks another institution to hold the
+// money rather than pay it out.
 type holdFile struct {
 	path   string
 	table  *tableFlags
 	header []client.Column
-	zone   *time.Location // time zone that was assumed for times without a zone; nil if there were none
+	zone   *time.Location // zone assumed for times without one; nil if unused
 }
 
 // holdLine is a line of the table with the request that it describes.
 type holdLine struct {
-	number      int
-	request     *apiv1.AskHoldRequest
-	earlier     []*apiv1.Hold // earlier requests about the order
-	coveredBy   *apiv1.Hold   // earlier request that makes this one unnecessary; nil if none does
-	replaced    *apiv1.Hold   // withdrawn or lapsed request that this one repeats; nil if none
-	unsentField string        // changed field that is not sent, because the partner has answered the earlier request
+	number          int
+	request         *apiv1.AskHoldRequest
+	earlierRequests []*apiv1.Hold // for the same order
+	coveredBy       *apiv1.Hold   // earlier request that makes this line redundant, if any
+	replaced        *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
+	unsentField     string        // changed field, ignored because the partner has answered
 }
 
 // requestHolds sends the requests of the table, but only if all lines are valid.
-func (f *holdFile) requestHolds(cmd *cobra.Command, flags *holdDefaults) error {
-	if merchant := flags.texts["merchant"]; merchant != "" {
+func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
+	if merchant := defaults.texts["merchant"]; merchant != "" {
 		if err := client.ValidMerchant(merchant); err != nil {
 			return usageError{err}
 		}
 	}
-	lines, err := f.readLines(cmd, flags)
+	lines, err := f.readLines(cmd, defaults)
 	if err != nil {
 		return err
 	}
-	if flags.unreadMerchants > 0 && flags.texts["merchant"] == "" {
-		note(cmd, "the merchant of %s is not used, because it is no identifier such as 0102/4711; your node looks for it in your stored answers", countText(flags.unreadMerchants, "line"))
+	if defaults.unreadMerchants > 0 && defaults.texts["merchant"] == "" {
+		note(cmd, "the merchant of %s is not used, because it is no identifier such as 0102/4711; your node looks for it in your stored answers", countText(defaults.unreadMerchants, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
-		faults, err := f.compareWithEarlier(cmd, c, lines)
-		if err := errors.Join(err, f.faultsError(faults)); err != nil {
+		lineErrs, err := f.compareWithEarlier(cmd, c, lines)
+		if err := errors.Join(err, f.joinLineErrors(lineErrs)); err != nil {
 			return err
 		}
-		return askHolds(cmd, c, lines)
+		return sendHoldRequests(cmd, c, lines)
 	})
 }
 
@@ -75,36 +75,36 @@ func (f *holdFile) name() string {
 	return f.path
 }
 
-// faultsError returns one error with the errors of all lines, or nil if there are none.
-func (f *holdFile) faultsError(faults []error) error {
-	if len(faults) == 0 {
+// joinLineErrors combines the errors of all lines. It returns nil if there are none.
+func (f *holdFile) joinLineErrors(lineErrs []error) error {
+	if len(lineErrs) == 0 {
 		return nil
 	}
-	shown := faults[:min(len(faults), shownFaults)]
-	if more := len(faults) - len(shown); more > 0 {
-		shown = append(slices.Clone(shown), bilingual.Errorf("另有 %d 行", "and %d more", more))
+	shown := lineErrs[:min(len(lineErrs), maxShownErrors)]
+	if omitted := len(lineErrs) - len(shown); omitted > 0 {
+		shown = append(slices.Clone(shown), bilingual.Errorf("另有 %d 行", "and %d more", omitted))
 	}
 	var english, chinese []string
-	for _, fault := range shown {
-		english, chinese = append(english, fault.Error()), append(chinese, bilingual.Chinese(fault))
+	for _, lineErr := range shown {
+		english, chinese = append(english, lineErr.Error()), append(chinese, bilingual.Chinese(lineErr))
 	}
 	return bilingual.Errorf("未发送任何请求：%[2]s 中有 %[4]d 行有误\n  %[5]s", "file: nothing was sent, because %[1]s of %[2]s must be corrected:\n  %[3]s",
-		countText(len(faults), "line"), f.name(), strings.Join(english, "\n  "), len(faults), strings.Join(chinese, "\n  "))
+		countText(len(lineErrs), "line"), f.name(), strings.Join(english, "\n  "), len(lineErrs), strings.Join(chinese, "\n  "))
 }
 
-func (f *holdFile) readLines(cmd *cobra.Command, flags *holdDefaults) (lines []holdLine, err error) {
+func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines []holdLine, err error) {
 	file, _, _, err := openInputUpTo(cmd, f.path, maxBytesInMemory)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	rows, err := f.table.open(cmd, file, flags.openRows)
+	rows, err := f.table.open(cmd, file, defaults.openRows)
 	if err != nil {
 		return nil, err
 	}
 	f.header = rows.Columns
-	rows.Ahead() // finds out whether dates begin with the day or the month
-	var table []client.Row
+	rows.Ahead() // look ahead to detect the order of day and month
+	var allRows []client.Row
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -113,46 +113,46 @@ func (f *holdFile) readLines(cmd *cobra.Command, flags *holdDefaults) (lines []h
 		if err != nil {
 			return nil, fmt.Errorf("file: line %d: %w", rows.LineOf(row), err)
 		}
-		table = append(table, row)
+		allRows = append(allRows, row)
 	}
 	noteRows(cmd, rows)
 	f.zone = rows.AssumedZone()
-	var faults []error
-	firstLines := map[[2]string]int{}
-	for i := range table {
-		row := &table[i]
-		if i == len(table)-1 && len(faults) == 0 && isTotalLine(rows.Columns, row, lines) {
+	var lineErrs []error
+	lineByOrder := map[[2]string]int{}
+	for i := range allRows {
+		row := &allRows[i]
+		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(rows.Columns, row, lines) {
 			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
 			break
 		}
-		request, err := flags.readRequest(rows.Columns, row)
+		request, err := defaults.readRequest(rows.Columns, row)
 		if err == nil {
 			key := [2]string{strings.ToLower(request.Partner), request.Order}
-			if first := firstLines[key]; first != 0 {
-				err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
+			if previousLine := lineByOrder[key]; previousLine != 0 {
+				err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", previousLine)
 			}
-			firstLines[key] = row.Line
+			lineByOrder[key] = row.Line
 		}
 		if err != nil {
-			faults = append(faults, lineFault(rows.Columns, row.Line, err))
+			lineErrs = append(lineErrs, withLineNumber(rows.Columns, row.Line, err))
 		}
 		lines = append(lines, holdLine{number: row.Line, request: request})
 	}
 	if len(lines) == 0 {
 		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", f.name())
 	}
-	if len(faults) == 0 && areRounded(lines) {
+	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制", "order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", f.name())
 	}
-	return lines, f.faultsError(faults)
+	return lines, f.joinLineErrors(lineErrs)
 }
 
-// Spreadsheets keep 15 digits of a number, and replace the others by zeros. areRounded reports
-// whether that has happened to the order numbers. A single number may really end in zeros. But if
-// the table has at least four digits after the 15th, all of them are zero by chance in only one of
-// ten thousand files.
-func areRounded(lines []holdLine) bool {
-	const keptDigits, minZeros = 15, 4 // digits that a spreadsheet keeps, and zeros that are proof
+// orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
+// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so at least
+// four such digits are required across the table. They are all zero by chance in only one file in
+// 10,000.
+func orderNumbersLookRounded(lines []holdLine) bool {
+	const keptDigits, minZeros = 15, 4
 	zeros := 0
 	for _, l := range lines {
 		if len(l.request.Order) <= keptDigits || strings.Trim(l.request.Order, "0123456789") != "" {
@@ -167,10 +167,10 @@ func areRounded(lines []holdLine) bool {
 	return zeros >= minZeros
 }
 
-// readRequest makes a request from a line of the table. If a cell is empty or missing, readRequest uses
-// the value of the flag.
+// readRequest builds a request from a table row. Empty or missing cells take their value from the
+// flags.
 func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.Row) (*apiv1.AskHoldRequest, error) {
-	if _, hasOrder := orderOf(columns, row); !hasOrder && hasTotalWord(row) {
+	if _, hasOrder := orderCell(columns, row); !hasOrder && hasTotalWord(row) {
 		return nil, bilingual.Errorf("该行为合计行，没有订单号，请从表中删除", "order: is missing, because this line is a sum; remove sums from the table")
 	}
 	if row.Fault != "" {
@@ -185,10 +185,10 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 			texts[c.Field] = row.Cells[i]
 		}
 	}
-	if texts["amount"] == "" && defaults.money == (amountFlags{}) {
+	if texts["amount"] == "" && defaults.amount == (amountFlags{}) {
 		return nil, bilingual.Errorf("请填写金额", "amount: is missing; fill it in")
 	}
-	request, err := defaults.request(texts)
+	request, err := defaults.buildRequest(texts)
 	if err != nil {
 		return nil, err
 	}
@@ -198,8 +198,8 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 	return request, fields.ValidHoldRequest(request)
 }
 
-// orderOf returns the cell for the order number, and reports whether its text can be such a number.
-func orderOf(columns []client.Column, row *client.Row) (order string, hasOrder bool) {
+// orderCell returns the order cell of a row, and reports whether it looks like an order number.
+func orderCell(columns []client.Column, row *client.Row) (order string, hasOrder bool) {
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "order" })
 	if index >= 0 && index < len(row.Cells) {
 		order = row.Cells[index]
@@ -207,17 +207,17 @@ func orderOf(columns []client.Column, row *client.Row) (order string, hasOrder b
 	return order, strings.ContainsAny(order, "0123456789") && !client.IsTotal(order)
 }
 
-// hasTotalWord reports whether a cell of the line has a word for a total, such as "sum".
+// hasTotalWord reports whether any cell contains a word such as "sum" or "total".
 func hasTotalWord(row *client.Row) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool { return strings.ContainsRune(",;\t|\"", r) }), client.IsTotal)
 }
 
-// isTotalLine reports whether the last line of a table is not an order, but the sum of the lines before it. In a table
-// of two lines, an equal amount proves nothing: the second line can be an order whose number is missing. So there the
-// last line must also have a word for a total.
+// isTotalLine reports whether the last row of a table is the sum of the preceding lines. With only
+// one preceding line, an equal amount could also be an order with a missing number, so the row must
+// then contain a word such as "total".
 func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
-	if _, hasOrder := orderOf(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
+	if _, hasOrder := orderCell(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
 		return false
 	}
 	sum, currency := int64(0), lines[0].request.Currency
@@ -231,9 +231,9 @@ func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) boo
 	return err == nil && amount == sum
 }
 
-// lineFault adds the line number to an error. If the column has another title than the field in the
-// error, it adds the title too.
-func lineFault(columns []client.Column, line int, err error) error {
+// withLineNumber prefixes err with the line number, and with the column title if that differs from
+// the field name in err.
+func withLineNumber(columns []client.Column, line int, err error) error {
 	field, _, _ := strings.Cut(err.Error(), ":")
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == field })
 	if index < 0 || strings.EqualFold(columns[index].Name, field) {

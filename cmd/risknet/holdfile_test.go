@@ -14,15 +14,15 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-func readHoldFile(t *testing.T, text string, flags *holdDefaults) ([]holdLine, error) {
+func readHoldFile(t *testing.T, text string, defaults *holdDefaults) ([]holdLine, error) {
 	t.Helper()
-	lines, _, err := readHoldFileWith(t, text, flags)
+	lines, _, err := readHoldFileWithColumns(t, text, defaults)
 	return lines, err
 }
 
-// readHoldFileWith reads a table of orders as `risknet hold ask --file` does, with the given values of --column. It also
-// returns the text on standard error.
-func readHoldFileWith(t *testing.T, text string, flags *holdDefaults, columns ...string) (lines []holdLine, notes string, err error) {
+// readHoldFileWithColumns reads a table like `risknet hold ask --file` with the given --column
+// values. It also returns the standard error output.
+func readHoldFileWithColumns(t *testing.T, text string, defaults *holdDefaults, columns ...string) (lines []holdLine, notes string, err error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "orders.csv")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -32,8 +32,8 @@ func readHoldFileWith(t *testing.T, text string, flags *holdDefaults, columns ..
 	var out bytes.Buffer
 	cmd.SetErr(&out)
 	cmd.SetContext(t.Context())
-	flags.types = &typeReader{cmd: cmd}
-	lines, err = (&holdFile{path: path, table: &tableFlags{columns: columns}}).readLines(cmd, flags)
+	defaults.riskTypes = &riskTypeReader{cmd: cmd}
+	lines, err = (&holdFile{path: path, table: &tableFlags{columns: columns}}).readLines(cmd, defaults)
 	return lines, out.String(), err
 }
 
@@ -52,28 +52,28 @@ func TestHoldTableIsReadInAllEncodings(t *testing.T) {
 		"NDJSON":           `{"order":"4200002817202612231234567890","partner":"member-2","amount":1250.00,"currency":"CNY","code":2,"note":"付款人被骗"}`} {
 		lines, err := readHoldFile(t, text, &holdDefaults{})
 		if err != nil || len(lines) != 1 {
-			t.Errorf("%s: %d lines, %v", name, len(lines), err)
+			t.Errorf("%s: got %d lines, error %v", name, len(lines), err)
 			continue
 		}
-		if in := lines[0].request; in.Order != "4200002817202612231234567890" || in.Partner != "member-2" || in.Amount != 125000 || in.Currency != "CNY" || in.Code != 2 || in.Words != "付款人被骗" {
-			t.Errorf("%s: %v", name, in)
+		if req := lines[0].request; req.Order != "4200002817202612231234567890" || req.Partner != "member-2" || req.Amount != 125000 || req.Currency != "CNY" || req.Code != 2 || req.Words != "付款人被骗" {
+			t.Errorf("%s: %v", name, req)
 		}
 	}
 }
 
 func TestFlagsSupplyMissingCells(t *testing.T) {
-	flags := &holdDefaults{texts: fields.Texts{"partner": "member-2", "note": "deceived", "currency": "CNY", "code": "12", "hours": "24"}, money: amountFlags{minor: 700}}
-	lines, err := readHoldFile(t, "order,amount,note,hours\nT-1,5.00,,\nT-2,,paid twice,48\n", flags)
+	defaults := &holdDefaults{texts: fields.Texts{"partner": "member-2", "note": "deceived", "currency": "CNY", "code": "12", "hours": "24"}, amount: amountFlags{minor: 700}}
+	lines, err := readHoldFile(t, "order,amount,note,hours\nT-1,5.00,,\nT-2,,paid twice,48\n", defaults)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, b := lines[0].request, lines[1].request; a.Amount != 500 || a.Words != "deceived" || a.Hours != 24 || b.Amount != 700 || b.Words != "paid twice" || b.Hours != 48 || b.Partner != "member-2" {
-		t.Errorf("%v\n%v", a, b)
+	if first, second := lines[0].request, lines[1].request; first.Amount != 500 || first.Words != "deceived" || first.Hours != 24 || second.Amount != 700 || second.Words != "paid twice" || second.Hours != 48 || second.Partner != "member-2" {
+		t.Errorf("%v\n%v", first, second)
 	}
 }
 
 func TestErrorNamesTheWrongLine(t *testing.T) {
-	flags := &member2Defaults
+	defaults := &member2Defaults
 	for row, want := range map[string]string{
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",
 		"T-2,,":                 "line 3: amount: is missing",
@@ -90,21 +90,21 @@ func TestErrorNamesTheWrongLine(t *testing.T) {
 		"T-2,USD 5,":            "line 3: currency: is CNY",
 		"420000281720261E+27,5": "line 3: ",
 	} {
-		if _, err := readHoldFile(t, "order,amount,hours\nT-1,5,\n"+row+"\n", flags); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v; want %s", row, err, want)
+		if _, err := readHoldFile(t, "order,amount,hours\nT-1,5,\n"+row+"\n", defaults); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v; want %s", row, err, want)
 		}
 	}
 	for table, want := range map[string]string{"order,amount\n4200002817202610,5\n420000281720261000,5\n": "because a spreadsheet has rounded them", "order,amount\n": "has no orders", "amount\n5\n": "--column NAME=order", "order\nT-1\n": "give --amount-decimal for all lines", "order,金额(分)\nT-1,500\n": "is in minor units"} {
-		if _, err := readHoldFile(t, table, flags); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v; want %s", table, err, want)
+		if _, err := readHoldFile(t, table, defaults); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v; want %s", table, err, want)
 		}
 	}
 }
 
 func TestOrderNumberMayEndInZeros(t *testing.T) {
-	flags := &member2Defaults
+	defaults := &member2Defaults
 	for _, table := range []string{"order,amount\n4200002817202610,5\n", "order,amount\n420000281720261000,5\n420000281720261234,5\n", "order,amount\n420000,5\n4200000,5\n"} {
-		if lines, err := readHoldFile(t, table, flags); err != nil {
+		if lines, err := readHoldFile(t, table, defaults); err != nil {
 			t.Errorf("%q: %d lines, %v", table, len(lines), err)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 
 func isWaiting(h *apiv1.Hold) bool { return h.State == partner.Asked || fields.WantsLaterEnd(h) }
 
-// A user can name a hold by its order, but an order can have several open holds. holdTests has, for each command,
-// the conditions for holds that the command can change. Each condition removes the holds that do not meet it. If no
-// remaining hold meets a condition, the condition is ignored.
-var holdTests = map[string][]func(*apiv1.Hold) bool{
+// holdPredicates selects, for each command, the holds that it can change. It is needed because a
+// user may specify a hold by order number, and an order can have several open holds. The predicates
+// narrow the candidates in turn; a predicate that matches no candidate is skipped.
+var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 	partner.Withdraw: {func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	partner.Extend:   {fields.IsHeld, func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	"allow":          {isWaiting, func(h *apiv1.Hold) bool { return h.AllowedBy == "" }},
@@ -27,21 +27,21 @@ var holdTests = map[string][]func(*apiv1.Hold) bool{
 	"notice":         {fields.IsHeld},
 }
 
-// filterHolds returns the holds that the command can change; see holdTests.
+// filterHolds applies the command's holdPredicates.
 func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
-	for _, test := range holdTests[command] {
-		if remaining := slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !test(h) }); len(remaining) > 0 {
+	for _, matches := range holdPredicates[command] {
+		if remaining := slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !matches(h) }); len(remaining) > 0 {
 			holds = remaining
 		}
 	}
 	return holds
 }
 
-// findHoldID returns the id of the hold that the user has named by this id or by the number of the order. If the order has
-// several open holds, findHoldID returns the hold that the command can change, or an error if the command can change
-// several of them. If all holds of the order have ended, findHoldID returns the newest.
+// findHoldID resolves text, a hold id or an order number, to a hold id. If the order has several
+// open holds, the command must apply to exactly one of them. If all its holds have ended,
+// findHoldID returns the newest.
 func findHoldID(ctx context.Context, c *client.Client, text, command string) (string, error) {
-	if isHoldID(text) { // the text can still be the number of an order
+	if isHoldID(text) { // an order number can look like a hold id
 		exists := false
 		if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error { exists = true; return nil }); err != nil || exists {
 			return text, err
@@ -56,7 +56,7 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 		if command == "return" && len(holds) > 0 && h.Held == 0 { // a request without money replaces no hold
 			return nil
 		}
-		if len(holds) > 0 && (holds[0].EndedAtMs != 0 || command == "return" && holds[0].Held == 0) { // a newer hold replaces one that has ended
+		if len(holds) > 0 && (holds[0].EndedAtMs != 0 || command == "return" && holds[0].Held == 0) { // prefer a newer hold to an ended one
 			holds = nil
 		}
 		if len(holds) == 0 || h.EndedAtMs == 0 {

@@ -42,7 +42,7 @@ func TestCommandChoosesTheHoldThatItCanChange(t *testing.T) {
 			ids = append(ids, h.Id)
 		}
 		if got := strings.Join(ids, " "); got != test.want {
-			t.Errorf("%s: %s, want %s", test.command, got, test.want)
+			t.Errorf("%s: got %s, want %s", test.command, got, test.want)
 		}
 	}
 }

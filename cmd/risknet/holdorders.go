@@ -90,7 +90,7 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string)
 
 // readAnswers returns the stored answers about payments to a merchant by their transaction ids, the newest first.
 func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
-	from, _, err := parsePastSpan(o.since, "", wallclock.Now())
+	from, _, err := parsePastPeriod(o.since, "", wallclock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -163,13 +163,13 @@ func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) 
 	if err := missingFlagsError(cmd); err != nil {
 		return nil, err
 	}
-	if defaults.money != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
+	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
 		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
 			"since: asks for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // any valid order
-	template, err := defaults.request(texts)
+	template, err := defaults.buildRequest(texts)
 	if err == nil {
 		err = fields.ValidHoldRequest(template)
 	}
@@ -204,9 +204,9 @@ func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) 
 		var fresh []paidOrderJSON
 		for _, order := range orders {
 			line := holdLine{request: order.request(template, order.Order)}
-			if line.earlier = earlier[[2]string{template.Partner, order.Order}]; len(line.earlier) > 0 {
+			if line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]; len(line.earlierRequests) > 0 {
 				// Only a request without an answer is repeated. A person names the order to ask again in other cases.
-				if last := slices.MaxFunc(line.earlier, compareImportance); last.State == partner.Lapsed && !last.Withdrawn {
+				if last := slices.MaxFunc(line.earlierRequests, compareImportance); last.State == partner.Lapsed && !last.Withdrawn {
 					line.replaced = last
 				} else {
 					line.coveredBy = last
@@ -228,7 +228,7 @@ func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) 
 				return err
 			}
 		}
-		return askHolds(cmd, c, lines)
+		return sendHoldRequests(cmd, c, lines)
 	})
 }
 

@@ -4,7 +4,7 @@ import "testing"
 
 const holdsPage = "../../docs/holds.md"
 
-// TestPageOfHolds runs the commands of the page about holds, and compares their output; see
+// TestPageOfHolds runs the commands in docs/holds.md and verifies their output; see
 // [TestTutorials].
 func TestPageOfHolds(t *testing.T) {
 	t.Parallel()

@@ -17,18 +17,18 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 )
 
-// idFile reads the ids of a file. The file is a list of ids, the output of a command with -o json or ndjson, or a
+// idFile reads ids from a file. The file may be a plain list, JSON or NDJSON command output, or a
 // table from the console.
 type idFile struct {
 	name         string
-	fields       []string // JSON fields or column titles that can have the id, the best first
-	ids          []givenID
+	fields       []string // JSON fields or column titles to try, in order
+	ids          []inputID
 	skippedCount int  // number of records without an id
-	isFirstPage  bool // the file has only the first page of the output of `risknet list find`
-	isTable      bool // the file is a table, which a spreadsheet may have changed
+	isFirstPage  bool // truncated output of `risknet list find`
+	isTable      bool // a spreadsheet may have altered the ids
 }
 
-func readIDFile(cmd *cobra.Command, path string, fields []string) ([]givenID, error) {
+func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, error) {
 	in, _, _, err := openInputUpTo(cmd, path, maxIDFileBytes)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]givenID, er
 		note(cmd, "left out (%s): records of %s without a %s", formatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
-	return f.ids, f.refuseLostZeros(cmd)
+	return f.ids, f.verifyTrailingZeros(cmd)
 }
 
 func (f *idFile) read(in io.Reader) error {
@@ -75,19 +75,18 @@ func (f *idFile) read(in io.Reader) error {
 		if strings.HasPrefix(content, "{") || strings.HasPrefix(content, "[") {
 			return f.readJSON(rest)
 		}
-		if separator, column := f.findTitles(content); column >= 0 {
+		if separator, column := f.findIDColumn(content); column >= 0 {
 			return f.readTable(rest, separator, column, lineNumber)
 		}
 		if strings.ContainsFunc(content, func(r rune) bool { return unicode.Is(unicode.Han, r) }) && !strings.ContainsFunc(content, unicode.IsDigit) && err == nil {
-			f.skippedCount++ // the line is a title in Chinese, without an id
+			f.skippedCount++ // skip a Chinese heading
 			continue
 		}
 		return f.readLines(rest, lineNumber)
 	}
 }
 
-// readLines reads ids that are separated by spaces, commas or line ends. It skips the rest of a
-// line after #.
+// readLines reads ids separated by spaces, commas or newlines. A # starts a comment.
 func (f *idFile) readLines(in io.Reader, lineNumber int) error {
 	lines := bufio.NewScanner(in)
 	for ; lines.Scan(); lineNumber++ {
@@ -103,13 +102,13 @@ func (f *idFile) readLines(in io.Reader, lineNumber int) error {
 }
 
 func (f *idFile) add(text string, line int) {
-	id := plainID(text)
-	f.ids = append(f.ids, givenID{text: id, place: fmt.Sprintf("line %d of %s", line, f.name), isUnquoted: !strings.ContainsAny(text, `'"`)})
+	id := normalizeID(text)
+	f.ids = append(f.ids, inputID{text: id, location: fmt.Sprintf("line %d of %s", line, f.name), isUnquoted: !strings.ContainsAny(text, `'"`)})
 }
 
-// plainID removes quotation marks and invisible characters from an id, and replaces full-width
-// characters by plain characters.
-func plainID(text string) string {
+// normalizeID strips quotes and invisible characters from an id, and converts full-width characters
+// to ASCII.
+func normalizeID(text string) string {
 	return strings.Trim(strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Cf, r) {
 			return -1
@@ -118,18 +117,17 @@ func plainID(text string) string {
 	}, norm.NFKC.String(text)), `='" `)
 }
 
-// fieldOfTitle maps titles of columns to the JSON fields with the same ids. The titles are from
-// tables of the console and from tables that people write.
-var fieldOfTitle = map[string]string{"名单记录": "listing", "申诉": "complaint", "listing_id": "listing", "名单编号": "listing", "记录编号": "listing", "编号": "id"}
+// fieldByTitle maps common column titles to the equivalent JSON fields.
+var fieldByTitle = map[string]string{"名单记录": "listing", "申诉": "complaint", "listing_id": "listing", "名单编号": "listing", "记录编号": "listing", "编号": "id"}
 
-// findTitles looks for a column with ids in the first line of a table. It returns the separator of
-// the columns and the index of that column, or -1 if there is none.
-func (f *idFile) findTitles(line string) (separator rune, column int) {
+// findIDColumn searches a table's header line for an id column. It returns the separator and the
+// column index, or -1 if there is no such column.
+func (f *idFile) findIDColumn(line string) (separator rune, column int) {
 	for _, separator := range ",;\t" {
 		var titles []string
 		for cell := range strings.SplitSeq(line, string(separator)) {
 			title := listfile.PlainTitle(strings.Trim(cell, "\" \r\n"))
-			if field := fieldOfTitle[title]; field != "" {
+			if field := fieldByTitle[title]; field != "" {
 				title = field
 			}
 			titles = append(titles, title)
@@ -169,43 +167,43 @@ func (f *idFile) readTable(in io.Reader, separator rune, column, firstLine int) 
 func (f *idFile) readJSON(in io.Reader) error {
 	records := json.NewDecoder(in)
 	records.UseNumber() // as a float, 41.10 would become 41.1
-	for number := 1; ; number++ {
+	for recordNumber := 1; ; recordNumber++ {
 		var record any
 		err := records.Decode(&record)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		place := fmt.Sprintf("record %d of %s", number, f.name)
+		location := fmt.Sprintf("record %d of %s", recordNumber, f.name)
 		if err != nil {
-			return fmt.Errorf("file: %s is not JSON: %w; nothing was sent", place, err)
+			return fmt.Errorf("file: %s is not JSON: %w; nothing was sent", location, err)
 		}
-		f.collect(record, place)
+		f.collect(record, location)
 	}
 }
 
-// collect adds the ids in a JSON value, which can be an id, a record or a list of these.
-func (f *idFile) collect(value any, place string) {
+// collect adds the ids in a JSON value, which may be an id, a record, or an array of either.
+func (f *idFile) collect(value any, location string) {
 	switch v := value.(type) {
 	case string:
-		f.ids = append(f.ids, givenID{text: v, place: place})
+		f.ids = append(f.ids, inputID{text: v, location: location})
 	case json.Number:
-		f.ids = append(f.ids, givenID{text: v.String(), place: place, isUnquoted: true})
+		f.ids = append(f.ids, inputID{text: v.String(), location: location, isUnquoted: true})
 	case []any:
 		for _, element := range v {
-			f.collect(element, place)
+			f.collect(element, location)
 		}
 	case map[string]any:
 		if next, _ := v["next"].(string); next != "" {
 			f.isFirstPage = true
 		}
 		for _, field := range f.fields {
-			// An object with the field "what" is an entry of the inbox. If the command wants listings, it must not
-			// use the field "id" of the entry, because that is not the id of a listing.
+			// A "what" field marks an inbox entry. Its "id" is not a listing id, so skip it when
+			// reading listings.
 			if _, isEntry := v["what"]; isEntry && field == "id" && len(f.fields) > 1 {
 				continue
 			}
 			if fieldValue := v[field]; fieldValue != nil && fieldValue != "" {
-				f.collect(fieldValue, place)
+				f.collect(fieldValue, location)
 				return
 			}
 		}

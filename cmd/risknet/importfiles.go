@@ -13,10 +13,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// validateImportArgs validates the arguments of an import. It accepts one file, or the two files in which the US Treasury
-// publishes its list.
+// validateImportArgs accepts one file, or the two files that make up the US Treasury's list.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
-	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && lacksUnit(expiry) { // a longer number is a time
+	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && lacksUnit(expiry) { // longer numbers are parsed as times
 		return unitError(expiry, usagef("expires: %q has no unit; write %sd", expiry, expiry))
 	}
 	format, _ := cmd.Flags().GetString("format")
@@ -29,27 +28,27 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 	return cobra.ExactArgs(1)(cmd, args)
 }
 
-// openInputs opens the one or two files of an import as a single reader. Between two files, the
-// reader returns the end-of-file character of DOS, after which line numbers begin again. The
-// returned time is the time of the older file.
+// openInputs opens one or two import files as a single reader. It separates two files with a DOS
+// end-of-file character, which restarts line numbering. It also returns the total size and the
+// older modification time.
 func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.Time, error) {
-	first, size, changed, err := openInput(cmd, paths[0])
+	first, size, modTime, err := openInput(cmd, paths[0])
 	if err != nil || len(paths) == 1 {
-		return first, size, changed, err
+		return first, size, modTime, err
 	}
-	second, secondSize, secondChanged, err := openInput(cmd, paths[1])
+	second, secondSize, secondModTime, err := openInput(cmd, paths[1])
 	if err != nil {
 		_ = first.Close()
 		return nil, 0, time.Time{}, err
 	}
-	if changed.IsZero() || !secondChanged.IsZero() && secondChanged.Before(changed) {
-		changed = secondChanged
+	if modTime.IsZero() || !secondModTime.IsZero() && secondModTime.Before(modTime) {
+		modTime = secondModTime
 	}
-	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, changed, nil
+	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, modTime, nil
 }
 
-// readAhead reads a list to its end before the import sends anything, because a line near the end may exclude the
-// lines after it. It returns a reader that begins at the start of the list again.
+// readAhead scans the whole list before anything is sent, because a late line may exclude the lines
+// after it. It returns a reader positioned at the start of the list.
 func (o *importOptions) readAhead(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
 	if o.dryRun {
 		return file, nil
@@ -70,13 +69,13 @@ func (o *importOptions) readAhead(cmd *cobra.Command, template client.Report, fi
 		}
 		seeker = bytes.NewReader(text)
 	}
-	if _, isPublished := file.(*twoFiles); isPublished {
+	if _, isTwoFiles := file.(*twoFiles); isTwoFiles {
 		return seeker, nil
 	}
 	rows, err := o.table.openQuietly(seeker, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		return template.OpenRows(in, time.Time{}, options)
 	})
-	if err == nil { // the import reads the list again, and reports the error
+	if err == nil { // otherwise the import itself reports the error
 		if err := rows.ValidateRest(); err != nil {
 			return nil, err
 		}
@@ -92,9 +91,9 @@ type twoFiles struct {
 
 func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close()) }
 
-// noteLeftOut prints which records of a published list were left out. A list can have a second file
-// with aliases. If the user did not name the second file, noteLeftOut also prints that, and how many
-// listings were kept because the second file may name them.
+// noteLeftOut reports the records of a published list that were skipped. If the list's alias file
+// was not given, it also says so, and reports how many listings were kept because they might appear
+// in that file.
 func noteLeftOut(cmd *cobra.Command, lines *client.RowReader, result client.ImportResult) {
 	noteRows(cmd, lines)
 	if missingFile := lines.Missing(); missingFile != "" {
@@ -105,13 +104,14 @@ func noteLeftOut(cmd *cobra.Command, lines *client.RowReader, result client.Impo
 	}
 }
 
-// firstProtocolWithSources is the first protocol that keeps several listings of one institution about one
-// subject and code, if they come from different lists.
+// firstProtocolWithSources is the first protocol that lets an institution list the same subject and
+// code on several lists.
 const firstProtocolWithSources = 3
 
-// verifySources prints a warning if the network has a protocol before firstProtocolWithSources. The network
-// then keeps only the latest listing about a subject and code. verifySources returns an error if the
-// user has given a name to a list of own cases, because the network would refuse every line.
+// verifySources warns if the network's protocol is older than firstProtocolWithSources, because
+// only the latest listing per subject and code is then kept. If the user named a list of the
+// institution's own cases, it returns an error instead, because the network would refuse every
+// line.
 func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {

@@ -16,17 +16,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An import is unusually large if it has at least manySubjects subjects, and ten times as many as the largest earlier
-// import of the list. The user then gets a note.
-const manySubjects = 1_000
+// An import is reported as unusually large if it has at least largeImportMinSubjects subjects, and
+// ten times as many as any earlier import of the list.
+const largeImportMinSubjects = 1_000
 
-// minCompared is the smallest number of records for which a list is compared with payments. A
-// shorter list cannot be unusual, because an unusual list has at least 20 subjects that were paid.
-const minCompared = 20
+// minRecordsToCompare is the size below which a list is not compared with payments. A list counts
+// as unusual only if at least 20 of its subjects were paid.
+const minRecordsToCompare = 20
 
-// Before an import, the list is compared with the payments of the institution. If customers have
-// paid many subjects of the list, the list may be wrong. paymentComparison is the result of this
-// comparison.
+// paymentComparison is the result of comparing a list with the institution's payments before an
+// import. If customers have paid many subjects on the list, the list may be wrong.
 type paymentComparison struct {
 	*client.ImportForecast
 	client    *client.Client
@@ -34,33 +33,33 @@ type paymentComparison struct {
 	dryRun    bool
 }
 
-// comparePaidDryRun compares a list like comparePaid, for a dry run without --sync. It does nothing
-// without a profile, because a dry run needs none.
-func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader) (*paymentComparison, error) {
-	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(lines.Ahead()) < minCompared {
+// comparePaidDryRun is like comparePaid, for a dry run without --sync. Dry runs do not require a
+// profile; without one, the comparison is skipped.
+func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Ahead()) < minRecordsToCompare {
 		return nil, nil
 	}
-	importer := *im
-	importer.Source, importer.Own = o.sourceOf(path), nil // with Own, PrepareImport would change the node
+	dryImporter := *baseImporter
+	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil // if Own were set, PrepareImport would modify the node
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
-		reporter, _ := risk.ParseID(c.Profile().Reporter) // a profile that cannot report has no reporting id
-		err = c.PrepareImport(cmd.Context(), &importer, reporter)
+		reporter, _ := risk.ParseID(c.Profile().Reporter) // zero for a profile that cannot report
+		err = c.PrepareImport(cmd.Context(), &dryImporter, reporter)
 	}
 	if err != nil {
 		note(cmd, "the list was not compared with payments: %v", err)
 		return nil, cmd.Context().Err()
 	}
-	comparison, err := o.comparePaid(cmd, c, &importer, lines, in)
-	im.AskCodeTable = importer.AskCodeTable // keep the answer, so that the user is asked only once
+	comparison, err := o.comparePaid(cmd, c, &dryImporter, rows, in)
+	baseImporter.AskCodeTable = dryImporter.AskCodeTable // keep the answer, so that the user is asked only once
 	return comparison, err
 }
 
 // comparePaid compares a list with the institution's own payments before anything is sent. At a terminal it asks
 // whether an unusual list is right. If the list cannot be compared, it prints the reason and returns nil.
-func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, im *client.Importer, lines *client.RowReader, in io.Reader) (*paymentComparison, error) {
-	if len(lines.Ahead()) < minCompared {
+func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+	if len(rows.Ahead()) < minRecordsToCompare {
 		return nil, nil
 	}
 	file, ok := in.(io.ReadSeeker)
@@ -72,11 +71,11 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, im *cl
 	if err != nil {
 		return nil, err
 	}
-	forecast, err := c.ForecastImport(cmd.Context(), im, func() (*client.RowReader, error) {
+	forecast, err := c.ForecastImport(cmd.Context(), importer, func() (*client.RowReader, error) {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return nil, err
 		}
-		template := im.Template
+		template := importer.Template
 		return o.table.openQuietly(file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 			return template.OpenRows(in, time.Time{}, options)
 		})
@@ -92,14 +91,14 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, im *cl
 	return p, p.confirmUnusual(cmd)
 }
 
-// sentence returns a sentence with the number of subjects of the list that were paid.
+// sentence describes how many subjects on the list were paid.
 func (p *paymentComparison) sentence() explain.Text {
 	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, wallclock.Now())
 }
 
-// confirmUnusual prints the result of the comparison. If the list is unusual, it asks the user at a
-// terminal whether the list is right. Without a terminal, it returns an error if the institution
-// has set that programs must stop before an unusual import.
+// confirmUnusual prints the result of the comparison. If the list is unusual, it asks for
+// confirmation at a terminal. Without a terminal, it fails if the institution is configured to
+// block unusual imports.
 func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	if len(p.UnreachableNodes) > 0 {
 		note(cmd, "the list was not compared with the payments of %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
@@ -112,7 +111,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 		if p.PaidSubjects > 0 {
 			note(cmd, "%s", p.sentence())
 		}
-		if p.LargestImport > 0 && p.Subjects >= manySubjects && p.Subjects >= 10*p.LargestImport {
+		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
 			note(cmd, "the list names %s; its earlier imports named %s at most", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
 		}
 		return nil
@@ -127,33 +126,31 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	return nil
 }
 
-// recordTimeout is the longest time that an interrupted command may take to record its import.
+// recordTimeout limits how long an interrupted command spends recording its import.
 const recordTimeout = 5 * time.Second
 
-// record tells the nodes about the import, so that later imports of the same list can be compared
-// with it. If the list was unusual and nobody has confirmed it, the inbox gets an entry, even if
-// the import was interrupted.
-func (p *paymentComparison) record(cmd *cobra.Command, r client.ImportResult) *paidJSON {
+// record stores the import at the nodes as a baseline for later imports of the same list. An
+// unusual, unconfirmed list also produces an inbox entry, even if the import was interrupted.
+func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResult) *paidJSON {
 	if p == nil {
 		return nil
 	}
 	out := &paidJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: timeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
-	if r.Size == 0 {
+	if result.Size == 0 {
 		return out
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), recordTimeout)
 	defer cancel()
 	var err error
-	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, r.From, r.Size, p.confirmed); err != nil {
+	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
 		note(cmd, "your nodes did not record this import, so later imports of the list are not compared with it: %v", err)
 	}
 	return out
 }
 
-// paidJSON has the result of the comparison: how many subjects the list has, and how many of them
-// were paid.
+// paidJSON is the JSON form of a paymentComparison.
 type paidJSON struct {
-	Subjects uint64 `json:"subjects"` // of the list
+	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`
 	Since    string `json:"since"`
 	Unusual  bool   `json:"unusual"`         // more were paid than is usual for this list

@@ -6,12 +6,12 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// If the hub has suspended a listing, an import of the same list does not bring the listing back
-// into force. noteSuspended prints a warning about such listings, and how they can come back.
-func noteSuspended(cmd *cobra.Command, r client.ImportResult) {
-	if r.Suspended == 0 {
+// noteSuspended warns that reimporting a list does not reactivate listings that the hub suspended,
+// and explains how to reactivate them.
+func noteSuspended(cmd *cobra.Command, result client.ImportResult) {
+	if result.Suspended == 0 {
 		return
 	}
 	note(cmd, inLocale("%s stay suspended by the hub; if this list is right, take the earlier import back with risknet list undo and import this one again, or ask the hub to resume them",
-		"%s 条名单记录已被清算机构暂停，本次导入不会使其恢复生效；如本名单无误，请先用 risknet list undo 撤回之前的导入，再重新导入，或联系清算机构恢复"), inLocale(countText(r.Suspended, "listing"), formatCount(r.Suspended)))
+		"%s 条名单记录已被清算机构暂停，本次导入不会使其恢复生效；如本名单无误，请先用 risknet list undo 撤回之前的导入，再重新导入，或联系清算机构恢复"), inLocale(countText(result.Suspended, "listing"), formatCount(result.Suspended)))
 }

@@ -58,10 +58,10 @@ type inboxJSON struct {
 	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
 	UsualShare      uint32   `json:"usual_share,omitempty"`
 	Tenths          uint32   `json:"tenths,omitempty"`
-	Undo            string   `json:"undo,omitempty"` // command that undoes the report of the listings
+	Undo            string   `json:"undo,omitempty"` // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
-	Action          string   `json:"action,omitempty"` // how the institution itself acted on the listing
-	Rules           []string `json:"rules,omitempty"`  // rules that run as in the previous rule set, or refuse good customers
+	Action          string   `json:"action,omitempty"` // this institution's action on the listing
+	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or refuse good customers
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
@@ -72,13 +72,13 @@ type inboxJSON struct {
 	Group     string `json:"group,omitempty"` // of holds
 	GroupSize uint32 `json:"group_size,omitempty"`
 
-	Refusals *refusalsJSON `json:"refusals,omitempty"` // how the payments ended that the rule has refused
+	Refusals *refusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
 	Link     *linkJSON     `json:"link,omitempty"`     // whether a merchant's number belongs to a case
 
 	texts []explain.Text
 }
 
-func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
+func newInboxJSON(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.Moment(e.AtMs), Kind: e.Kind, Value: names.Of(e), Listing: e.Listing,
 		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.Moment(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
 		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
@@ -86,7 +86,7 @@ func inboxOf(e *apiv1.InboxEntry, names client.Named) inboxJSON {
 		Reporter: e.Reporter, Since: apiv1.Moment(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.Moment(e.SettlementUntilMs),
-		Escrow: e.Escrow, Refusals: refusalsRow(e.Refusals), Link: linkRow(e.MerchantLink, names), texts: explain.Entry(e)}
+		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: linkRow(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
@@ -106,7 +106,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Product != "" {
 		parts = append(parts, oneLine(j.Product)+" for acquirer "+oneLine(j.Acquirer))
 	}
-	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // their texts name the partner
+	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // j.texts already mentions the partner
 		parts = append(parts, j.partnerText())
 	}
 	if j.Outcome != "" && j.Partner == "" && !strings.HasPrefix(j.What, "holds_") {
@@ -115,7 +115,7 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Payments > 0 {
 		parts = append(parts, countText(int(j.Payments), "payment"))
 	}
-	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // it leads to the payee
+	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // an example helps to identify the payee
 		parts = append(parts, "such as "+oneLine(j.TransactionID))
 	}
 	if j.RulesVersion > 0 {
@@ -164,7 +164,7 @@ func (j inboxJSON) partnerText() string {
 	if j.Group != "" {
 		text = j.Partner + ", " + partner.Amount(j.Amount, j.Currency)
 	}
-	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // a settled entry is not "asked" any more
+	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // do not show "asked" for a closed entry
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
 	if j.Longer != "" {
@@ -190,38 +190,38 @@ but each node has its own cursors.`,
 	customers := customerFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			var ownNames client.Named
+			var identifiersByToken client.Named
 			if *names != "" {
 				identifiers, err := customers.read(cmd, c, *names, true)
 				if err != nil {
 					return err
 				}
-				identifiers.noteFaults(cmd, *names)
-				ownNames = identifiers.names
+				identifiers.noteSkippedLines(cmd, *names)
+				identifiersByToken = identifiers.names
 			}
 			states := []string{"new", "taken"}
 			if *all {
 				states = nil
 			}
-			return tailInbox(cmd, c, *after, *follow, states, ownNames)
+			return tailInbox(cmd, c, *after, *follow, states, identifiersByToken)
 		})
 	}
 	return cmd
 }
 
-func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, ownNames client.Named) error {
+func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.Named) error {
 	format, err := formatOf(cmd)
 	if err != nil {
 		return err
 	}
-	out, printed := newRowWriter(cmd), 0
+	out, printedCount := newRowWriter(cmd), 0
 	handle := func(e *apiv1.InboxEntry) error {
-		printed++
+		printedCount++
 		if format == "human" {
-			inboxOf(e, ownNames).print(cmd.OutOrStdout())
+			newInboxJSON(e, identifiersByToken).print(cmd.OutOrStdout())
 			return nil
 		}
-		return errors.Join(out.write(inboxOf(e, ownNames)), out.flush(follow))
+		return errors.Join(out.write(newInboxJSON(e, identifiersByToken)), out.flush(follow))
 	}
 	if follow {
 		if err = c.FollowInbox(cmd.Context(), after, states, handle); cmd.Context().Err() != nil {
@@ -233,13 +233,13 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 	if format != "human" {
 		return out.finish(err)
 	}
-	if err == nil && printed == 0 {
+	if err == nil && printedCount == 0 {
 		fmt.Fprintln(cmd.OutOrStdout(), "nothing waits for you")
 	}
 	return err
 }
 
-// entriesFlag adds the flag --file, for a file with the ids of entries.
+// entriesFlag adds --file, which reads entry ids from a file.
 func entriesFlag(cmd *cobra.Command) *string {
 	return cmd.Flags().String("file", "", "read ids from this `file`, such as the output of inbox tail -o ndjson; - is standard input")
 }
@@ -249,11 +249,11 @@ func newInboxTakeCommand() *cobra.Command {
 		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li"}
 	file := entriesFlag(cmd)
 	person := cmd.Flags().String("by", os.Getenv("USER"), "who handles them")
-	giveBack := cmd.Flags().Bool("back", false, "give them back, so that others can take them")
+	unassign := cmd.Flags().Bool("back", false, "give them back, so that others can take them")
 	anyway := cmd.Flags().Bool("anyway", false, "also if somebody else has taken or finished an entry")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		state := "taken"
-		if *giveBack {
+		if *unassign {
 			state = "new"
 		}
 		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{State: state, By: *person, Anyway: *anyway}, 0)
@@ -284,38 +284,38 @@ institution has done and found this, but not which (risknet feedback).`,
 	return cmd
 }
 
-// handleEntries handles each entry in the same way. If one fails, the others are still handled.
-func handleEntries(cmd *cobra.Command, args []string, file string, in *apiv1.HandleEntryRequest, actionTaken risk.Advice) error {
+// handleEntries applies the same request to each entry. It continues after a failure.
+func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.HandleEntryRequest, actionTaken risk.Advice) error {
 	ids, err := readIDs(cmd, args, file, "id")
 	if err != nil {
 		return err
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		list, faults := []inboxJSON{}, []error{}
-		showProgress, stop := countDone(cmd, "entries", len(ids))
+		entries, errs := []inboxJSON{}, []error{}
+		showProgress, stop := startProgress(cmd, "entries", len(ids))
 		defer stop()
-		for i, written := range ids {
-			id := written.text
-			in.Id = id
+		for i, idArg := range ids {
+			id := idArg.text
+			req.Id = id
 			showProgress(i)
-			e, err := client.SettleEntry(cmd.Context(), c, in, actionTaken)
+			e, err := client.SettleEntry(cmd.Context(), c, req, actionTaken)
 			switch {
 			case err == nil:
-				list = append(list, inboxOf(e, nil))
+				entries = append(entries, newInboxJSON(e, nil))
 			case len(ids) == 1:
 				return err
 			default:
-				faults = append(faults, fmt.Errorf("%s: %w", id, err))
+				errs = append(errs, fmt.Errorf("%s: %w", id, err))
 			}
 		}
 		if len(ids) == 1 {
-			return emit(cmd, list[0], list[0].print)
+			return emit(cmd, entries[0], entries[0].print)
 		}
-		return errors.Join(emit(cmd, list, func(w io.Writer) {
-			for _, j := range list {
+		return errors.Join(emit(cmd, entries, func(w io.Writer) {
+			for _, j := range entries {
 				j.print(w)
 			}
-		}), errors.Join(faults...))
+		}), errors.Join(errs...))
 	})
 }
 
@@ -363,11 +363,11 @@ code is in a case without its number; see risknet link.`,
 				if identifiers, err = customers.read(cmd, c, args[0], false); err != nil {
 					return err
 				}
-				if identifiers.faultCount > 0 && !*partial {
+				if identifiers.errorCount > 0 && !*partial {
 					return fmt.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct them, or add --partial to watch the rest",
-						countText(identifiers.faultCount, "line"), args[0], identifiers.firstFaults())
+						countText(identifiers.errorCount, "line"), args[0], identifiers.errorSummary())
 				}
-				identifiers.noteFaults(cmd, args[0])
+				identifiers.noteSkippedLines(cmd, args[0])
 			}
 			n, err := c.WatchTokens(cmd.Context(), kind, identifiers.tokens)
 			if err != nil {

@@ -17,31 +17,30 @@ import (
 )
 
 const (
-	// maxInputBytes is the largest size of a file that is read row by row, in bytes. That is about a
-	// hundred million lines.
+	// maxInputBytes limits files that are streamed row by row. It allows about a hundred million
+	// lines.
 	maxInputBytes = 4 << 30
-	// maxIDFileBytes is the largest size of a file of identifiers, in bytes. The command keeps a token
-	// for each identifier in memory. A node can watch two million identifiers.
+	// maxIDFileBytes limits files of identifiers, for which one token per identifier stays in
+	// memory. A node can watch two million identifiers.
 	maxIDFileBytes = 128 << 20
-	// maxBytesInMemory is the largest size of a file, in bytes, whose rows all stay in memory.
+	// maxBytesInMemory limits files whose rows all stay in memory.
 	maxBytesInMemory = 16 << 20
-	// softMemoryLimit is a soft limit, in bytes, for the memory of a command that reads a file. Near the
-	// limit, Go collects garbage before it takes more memory. The command can still exceed it.
+	// softMemoryLimit is the Go runtime's memory limit, in bytes, for commands that read a file.
 	softMemoryLimit = 384 << 20
-	// stopTimeout is the time in which a command must stop reading after SIGTERM or Ctrl-C. After
-	// that, the process ends.
+	// stopTimeout is how long a command may keep reading after SIGTERM or Ctrl-C before the process
+	// exits.
 	stopTimeout = 700 * time.Millisecond
 )
 
-// openInput opens a file, or standard input for the path -. It also returns the size and the time
-// of the file. They are zero for standard input.
-func openInput(cmd *cobra.Command, path string) (in io.ReadCloser, size int64, changed time.Time, err error) {
+// openInput opens a file, or standard input if path is "-". It also returns the file's size and
+// modification time, which are zero for standard input.
+func openInput(cmd *cobra.Command, path string) (in io.ReadCloser, size int64, modTime time.Time, err error) {
 	return openInputUpTo(cmd, path, maxInputBytes)
 }
 
-// openInputUpTo does the same as openInput, but with another limit for the size, in bytes. The size
-// of a pipe is not known at first, so reading fails there once the limit is exceeded.
-func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadCloser, size int64, changed time.Time, err error) {
+// openInputUpTo is like openInput with a custom size limit in bytes. For a pipe, the limit is
+// enforced while reading.
+func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadCloser, size int64, modTime time.Time, err error) {
 	if path == "-" {
 		return newInput(cmd.Context(), io.NopCloser(cmd.InOrStdin()), "standard input", limit), 0, time.Time{}, nil
 	}
@@ -51,7 +50,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 	}
 	info, err := file.Stat()
 	if err == nil && !info.IsDir() && info.Size() > limit {
-		err = tooLarge(path, limit)
+		err = tooLargeError(path, limit)
 	} else if err != nil || info.IsDir() {
 		err = fmt.Errorf("file: %s is not a file that can be read", path)
 	}
@@ -62,12 +61,11 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 	return newInput(cmd.Context(), file, path, limit), info.Size(), wallclock.At(info.ModTime()), nil
 }
 
-func tooLarge(name string, limit int64) error {
+func tooLargeError(name string, limit int64) error {
 	return fmt.Errorf("file: %s has more than %s MiB, which is the most that this command reads; split it", name, formatCount(limit>>20))
 }
 
-// input is a file that a command reads. Reading returns an error once the context of the command
-// has ended.
+// input is a size-limited reader that fails once its context is canceled.
 type input struct {
 	io.ReadCloser
 	ctx              context.Context
@@ -85,9 +83,8 @@ func newInput(ctx context.Context, in io.ReadCloser, name string, limit int64) *
 	return i
 }
 
-// exitIfLate ends the process if the command is still reading after stopTimeout. It may wait for
-// standard input, or unpack a workbook. Nothing is lost, because every command can be ended at any
-// time.
+// exitIfLate exits the process if the input is still open after stopTimeout. The command may be
+// blocked on standard input or unpacking a workbook. Every command is safe to kill at any time.
 func (i *input) exitIfLate() {
 	time.Sleep(stopTimeout)
 	if !i.closed.Load() {
@@ -102,7 +99,7 @@ func (i *input) Read(p []byte) (int, error) {
 	}
 	n, err := i.ReadCloser.Read(p)
 	if i.remaining -= int64(n); i.remaining < 0 {
-		return 0, tooLarge(i.name, i.limit)
+		return 0, tooLargeError(i.name, i.limit)
 	}
 	return n, err
 }
@@ -113,11 +110,11 @@ func (i *input) Seek(offset int64, whence int) (int64, error) {
 	if !ok {
 		return 0, errors.ErrUnsupported
 	}
-	at, err := file.Seek(offset, whence)
+	position, err := file.Seek(offset, whence)
 	if err == nil {
-		i.remaining = i.limit - at
+		i.remaining = i.limit - position
 	}
-	return at, err
+	return position, err
 }
 
 func (i *input) Close() error {
@@ -125,11 +122,11 @@ func (i *input) Close() error {
 	return i.ReadCloser.Close()
 }
 
-// maxPipedBytes is the largest input from a pipe that is kept in memory, in bytes.
+// maxPipedBytes limits how much piped input is buffered in memory.
 const maxPipedBytes = 128 << 20
 
-// openSeekable opens a file that the command reads twice. It keeps input from a pipe in memory and
-// not on the disk, because raw identifiers must never be stored.
+// openSeekable opens a file that will be read twice. Piped input is buffered in memory, because raw
+// identifiers must never be written to disk.
 func openSeekable(cmd *cobra.Command, path string) (io.ReadSeekCloser, error) {
 	in, _, _, err := openInput(cmd, path)
 	if err != nil {

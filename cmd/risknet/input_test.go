@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// If an amount in yuan was read as an amount in fen, it would be a hundred times too small, and the advice too mild.
+// Reading yuan as fen would make amounts a hundred times too small, and the advice too mild.
 func TestFileWithUnclearAmountsIsRefusedBeforeTheFirstCheck(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "payments.csv")
 	if err := os.WriteFile(path, []byte("device,amount,currency\n"+strings.Repeat("d,600,CNY\n", 3000)+"d,12.5,CNY\n"), 0o600); err != nil {
@@ -24,6 +24,6 @@ func TestFileWithUnclearAmountsIsRefusedBeforeTheFirstCheck(t *testing.T) {
 	}
 	defer file.Close()
 	if err := o.refuseUnclearAmounts(file); err == nil || !strings.HasPrefix(err.Error(), "line 3002: amount: ") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error for line 3002", err)
 	}
 }

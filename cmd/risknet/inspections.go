@@ -18,21 +18,21 @@ type inspectionsJSON struct {
 	Read        int    `json:"read"`
 	Listed      int    `json:"listed"`
 	Changed     int    `json:"changed"`
-	Unchanged   int    `json:"unchanged"` // also passed inspections of merchants that were not listed
+	Unchanged   int    `json:"unchanged"` // includes passed inspections of unlisted merchants
 	Ended       int    `json:"ended"`
 	Rejected    int    `json:"rejected"`
 	RejectsFile string `json:"rejects_file"`
 	Size        uint64 `json:"size"`
-	Undo        string `json:"undo,omitempty"` // argument with which `risknet list undo` undoes the inspections
+	Undo        string `json:"undo,omitempty"` // argument for `risknet list undo`
 }
 
-// addInspections sends the results of inspections of merchants to the network.
+// addInspections sends merchant inspection results to the network.
 func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	rejects := &rejectsFile{path: o.rejects}
 	if o.file != "" && o.rejects == "" {
 		rejects.path = defaultRejectsPath(o.file)
 	}
-	if err := refuseOverwrite(cmd, []string{o.file}, rejects.path); err != nil {
+	if err := verifyRejectsPath(cmd, []string{o.file}, rejects.path); err != nil {
 		return err
 	}
 	template := client.NewInspectionReport(wallclock.Now(), o.note)
@@ -40,7 +40,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	if err != nil {
 		return err
 	}
-	var flagErr error // error of the single inspection that the flags describe
+	var flagErr error // rejection of an inspection given by flags
 	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(r client.Reject) error {
 		if o.file != "" {
 			return rejects.add(r)
@@ -80,14 +80,14 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	})
 }
 
-func printInspections(w io.Writer, out *inspectionsJSON, rejects *rejectsFile) {
+func printInspections(w io.Writer, result *inspectionsJSON, rejects *rejectsFile) {
 	fmt.Fprintf(w, inLocale("%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n", "共 %s 条巡检结果：新列入观察名单 %s，更新 %s，无变化 %s，终止 %s，拒收 %s\n"),
-		formatCount(out.Read), formatCount(out.Listed), formatCount(out.Changed), formatCount(out.Unchanged), formatCount(out.Ended), formatCount(out.Rejected))
+		formatCount(result.Read), formatCount(result.Listed), formatCount(result.Changed), formatCount(result.Unchanged), formatCount(result.Ended), formatCount(result.Rejected))
 	rejects.print(w)
 }
 
-// openInspectionRows opens the file of inspections. Without a file, it returns the one inspection
-// that the flags describe.
+// openInspectionRows opens the file of inspections. If there is no file, it returns a single row
+// built from the flags.
 func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.Report) (*client.RowReader, error) {
 	if o.file == "" {
 		rows, err := o.inspectionFromFlags()
@@ -118,12 +118,11 @@ func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.
 func openInspections(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	rows, err := client.OpenInspections(in, options)
 	if err == nil {
-		rows.Ahead() // finds out whether dates begin with the day or the month
+		rows.Ahead() // look ahead to detect the order of day and month
 	}
 	return rows, err
 }
 
-// inspectionFromFlags returns the inspection that the flags describe.
 func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
 	passed, err := parseResult("inspection", o.inspection)
 	switch {

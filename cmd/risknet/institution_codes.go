@@ -39,7 +39,7 @@ type institutionNameJSON struct {
 	RetiredAt string `json:"retired_at,omitempty"`
 }
 
-func institutionCodeOf(institution *risk.InstitutionCode) institutionCodeJSON {
+func newInstitutionCodeJSON(institution *risk.InstitutionCode) institutionCodeJSON {
 	out := institutionCodeJSON{Code: institution.Code(), Kinds: []string{}}
 	for _, kind := range risk.AllKinds() {
 		if institution.Kinds.Has(kind) {
@@ -101,7 +101,7 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 				}
 				out := institutionCodesJSON{Version: directory.Version, Closed: directory.Closed, Institutions: []institutionCodeJSON{}}
 				for i := range directory.List {
-					out.Institutions = append(out.Institutions, institutionCodeOf(&directory.List[i]))
+					out.Institutions = append(out.Institutions, newInstitutionCodeJSON(&directory.List[i]))
 				}
 				if len(directory.List) == 0 && !directory.Closed {
 					return emit(cmd, out, func(w io.Writer) { fmt.Fprintln(w, noCodesYet) })
@@ -111,7 +111,8 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 		}}
 }
 
-// changeInstitutionCodes changes the directory for the hub, and prints the entries that edit returns.
+// changeInstitutionCodes applies edit to the directory of institution codes, sends the change, and
+// prints the entries that edit returns.
 func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) ([]institutionCodeJSON, error)) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		directory, err := c.InstitutionCodes(cmd.Context())
@@ -119,7 +120,7 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) (
 			return err
 		}
 		change := client.NewCodesChange(directory)
-		changed, err := edit(change)
+		changedEntries, err := edit(change)
 		if err != nil {
 			return usageError{err}
 		}
@@ -127,7 +128,7 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) (
 		if err != nil {
 			return err
 		}
-		out := institutionCodesJSON{Version: change.After.Version, Closed: change.After.Closed, Institutions: changed}
+		out := institutionCodesJSON{Version: change.After.Version, Closed: change.After.Closed, Institutions: changedEntries}
 		if receipt != nil {
 			out.Size = receipt.Leaf + 1
 		}
@@ -168,18 +169,18 @@ names, separated by commas.`,
 			}
 			kinds |= 1 << kind
 		}
-		list := [][]string{args}
+		records := [][]string{args}
 		if *file != "" {
 			var err error
-			if list, err = readInstitutionCodes(*file); err != nil {
+			if records, err = readInstitutionCodes(*file); err != nil {
 				return err
 			}
 		}
-		if len(list) == 0 || len(list[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
+		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
 			return usagef("code: is missing, or given beside --file; give an institution's code and its other names, or a file of them")
 		}
-		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changed []institutionCodeJSON, err error) {
-			for _, names := range list {
+		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
+			for _, names := range records {
 				if *replaces != "" {
 					if err := change.Succeed(*replaces, names[0]); err != nil {
 						return nil, err
@@ -189,9 +190,9 @@ names, separated by commas.`,
 				if err != nil {
 					return nil, err
 				}
-				changed = append(changed, institutionCodeOf(institution))
+				changedEntries = append(changedEntries, newInstitutionCodeJSON(institution))
 			}
-			return changed, nil
+			return changedEntries, nil
 		})
 	}
 	return cmd
@@ -205,17 +206,17 @@ func readInstitutionCodes(path string) ([][]string, error) {
 	defer file.Close()
 	lines := csv.NewReader(file)
 	lines.FieldsPerRecord, lines.TrimLeadingSpace = -1, true
-	list, err := lines.ReadAll()
+	records, err := lines.ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("file: %s: %w; write one institution a line, with commas between its names", path, err)
 	}
-	for i, names := range list {
-		for len(names) > 1 && names[len(names)-1] == "" { // a spreadsheet adds empty cells to short lines
+	for i, names := range records {
+		for len(names) > 1 && names[len(names)-1] == "" { // spreadsheets pad short lines with empty cells
 			names = names[:len(names)-1]
 		}
-		list[i] = names
+		records[i] = names
 	}
-	return list, nil
+	return records, nil
 }
 
 func newCodeRetireCommand() *cobra.Command {
@@ -239,7 +240,7 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 			}
 		}
 		now := wallclock.Now().UnixMilli()
-		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changed []institutionCodeJSON, err error) {
+		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, name := range args {
 				institution := (*risk.InstitutionCode)(nil)
 				if *isWrong {
@@ -250,9 +251,9 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 				if err != nil {
 					return nil, err
 				}
-				changed = append(changed, institutionCodeOf(institution))
+				changedEntries = append(changedEntries, newInstitutionCodeJSON(institution))
 			}
-			return changed, nil
+			return changedEntries, nil
 		})
 	}
 	return cmd

@@ -95,8 +95,8 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	if err := client.ValidatePurposes(params, institution.Institution); err != nil {
 		return err
 	}
-	if ended := params.From &^ params.To; ended != 0 {
-		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Take that away?", institution, ended); err != nil {
+	if revoked := params.From &^ params.To; revoked != 0 {
+		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Take that away?", institution, revoked); err != nil {
 			return err
 		}
 		noteNodesWithoutReporter(cmd, c, institution.name)
@@ -111,8 +111,8 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	})
 }
 
-// noteNodesWithoutReporter warns of an institution's nodes that do not know its reporting id, because such nodes do not
-// know its purposes either. If the name of the institution is not known, it warns of all such nodes.
+// noteNodesWithoutReporter warns about an institution's nodes that lack its reporting id, because
+// they cannot enforce its purposes. If institution is empty, it considers all nodes.
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())
 	if err != nil {

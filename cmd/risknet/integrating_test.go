@@ -12,11 +12,12 @@ import (
 	"time"
 )
 
-// TestIntegratingGuide runs the commands of the page as [TestTutorials] does. RISKNET_CLEAN_ROOT can name a
-// root directory with a clone in /risknet, in which nobody has built or installed anything before. The script
-// .ci/cleanroot makes such a directory. The page promises a first answer within five minutes. In a clean root,
-// the test prints the time that the commands took. It does not fail if they took longer, because the machine may
-// be busy.
+// TestIntegratingGuide runs the commands in docs/integrating.md; see [TestTutorials].
+//
+// If RISKNET_CLEAN_ROOT is set, the commands run in that root directory, which must contain a fresh
+// clone in /risknet. .ci/cleanroot creates one. The test then prints the elapsed time, because the
+// page promises a first answer within five minutes. It does not enforce that limit, since the
+// machine may be busy.
 func TestIntegratingGuide(t *testing.T) {
 	t.Parallel()
 	blocks := readBlocks(t, integratingGuide)
@@ -32,22 +33,23 @@ func TestIntegratingGuide(t *testing.T) {
 	comparePrintedOutputs(t, integratingGuide, blocks, runBlocks(t, blocks))
 }
 
-// runBlocksInRoot runs the blocks as a new user in another root directory, and returns the output of each block.
+// runBlocksInRoot runs the blocks in a chroot and returns the output of each.
 func runBlocksInRoot(t *testing.T, root string, blocks []guideBlock) []string {
 	t.Helper()
 	stopNetworkAtEnd(t, filepath.Join(root, "risknet"))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
 	start := time.Now()
-	out, err := runCommand(newRootDirCommand(ctx, root, scriptOf(blocks)))
+	out, err := runCommand(newRootDirCommand(ctx, root, buildScript(blocks)))
 	if err != nil {
 		t.Fatalf("%v after %s:\n%s", err, time.Since(start), out)
 	}
 	fmt.Printf("the commands of %s took %s in a clean root\n", filepath.Base(integratingGuide), time.Since(start).Round(time.Second))
-	return outputsOf(out, len(blocks))
+	return splitOutput(out, len(blocks))
 }
 
-// newRootDirCommand returns the command that runs a script as a new user, in the top directory of the clone.
+// newRootDirCommand returns a command that runs script in a chroot with an empty environment,
+// starting in the clone.
 func newRootDirCommand(ctx context.Context, root, script string) *exec.Cmd {
 	return exec.CommandContext(ctx, "chroot", root, "env", "-i", "HOME=/root", "PATH=/usr/local/go/bin:/usr/bin:/bin", "bash", "-c", "cd /risknet\n"+script)
 }

@@ -128,7 +128,7 @@ watch, and from checks with --purpose onboarding. The hub sees the requests of a
 				if identifiers, err = customers.read(cmd, c, *names, true); err != nil {
 					return err
 				}
-				identifiers.noteFaults(cmd, *names)
+				identifiers.noteSkippedLines(cmd, *names)
 			}
 			if *all {
 				states = nil

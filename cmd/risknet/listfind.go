@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// findOptions has the flags that select listings in `risknet list find` and `risknet list export`.
+// findOptions holds the filter flags of `risknet list find` and `risknet list export`.
 type findOptions struct {
 	reporter, kind, code, list string
 	states                     []string
@@ -61,25 +61,25 @@ name is known from the profile. The hub keeps the others in the file openings.tx
 profile, with a line REPORTER SALT NAME for each institution that it has admitted. Members read
 letters in place of other names, and can use them too: --reporter "institution C".`
 
-// filter returns the request for the selected listings.
-func (o *findOptions) filter(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
-	in := &apiv1.FindListingsRequest{Kind: o.kind, List: o.list, States: o.states, After: o.after, Limit: o.limit, Epoch: o.epoch}
-	in.Ended, _ = cmd.Flags().GetBool("ended")
+// buildRequest converts the flags to a request.
+func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
+	req := &apiv1.FindListingsRequest{Kind: o.kind, List: o.list, States: o.states, After: o.after, Limit: o.limit, Epoch: o.epoch}
+	req.Ended, _ = cmd.Flags().GetBool("ended")
 	if o.code != "" {
 		riskType, err := risk.ParseRiskType(o.code, 0)
 		if err != nil {
 			return nil, bilingualUsage("风险类型 %q 不正确，请填写编号或名称，见 risknet codes", "code: %q must be 0 to %d, %d to %d for a type of persons, or a name; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
 		}
-		in.Code = new(uint32(riskType.Code))
+		req.Code = new(uint32(riskType.Code))
 	}
 	zone, now := "", wallclock.Now()
-	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // its error names the forms, as for --since
+	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // its error lists the accepted formats
 		return nil, timeError("changed-since", err)
 	}
 	for _, t := range []struct {
 		name, text string
 		target     *int64
-	}{{"ends-before", resolveFutureTime(o.endsBefore, now), &in.EndsBeforeMs}, {"changed-since", resolvePastTime(o.changedSince, now), &in.ChangedSinceMs}} {
+	}{{"ends-before", resolveFutureTime(o.endsBefore, now), &req.EndsBeforeMs}, {"changed-since", resolvePastTime(o.changedSince, now), &req.ChangedSinceMs}} {
 		millis, usedZone, err := client.ParseLocalTime(t.text)
 		if err != nil {
 			return nil, timeError(t.name, err)
@@ -92,12 +92,12 @@ func (o *findOptions) filter(cmd *cobra.Command, c *client.Client) (*apiv1.FindL
 		note(cmd, inLocale("dates are days in %s", "日期按 %s 时区计算"), zone)
 	}
 	var err error
-	in.Reporter, err = findReporter(cmd, c, o.reporter)
-	return in, err
+	req.Reporter, err = findReporter(cmd, c, o.reporter)
+	return req, err
 }
 
-// findReporter returns the reporting id of an institution that the user has named by this id or by
-// a name. It looks up names in openings.txt, a file of the hub, and verifies them with the ledger.
+// findReporter resolves an institution's name, label or reporting id to its reporting id. Names are
+// looked up in the hub's openings.txt and verified against the ledger.
 func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, error) {
 	if _, err := risk.ParseID(name); err == nil || name == "" {
 		return name, nil
@@ -105,8 +105,8 @@ func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, er
 	if p := c.Profile(); name == p.Institution && p.Reporter != "" {
 		return p.Reporter, nil
 	}
-	ids, isKnown, err := idsInOpenings(cmd, c, name)
-	switch letters := reporterLetters.FindStringSubmatch(name); {
+	ids, isKnown, err := findReporterIDs(cmd, c, name)
+	switch letters := reporterLabelPattern.FindStringSubmatch(name); {
 	case err != nil:
 		return "", err
 	case !isKnown && letters != nil:
@@ -119,21 +119,21 @@ func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, er
 	return ids[0], nil
 }
 
-// find calls handle with each listing that the flags select. It returns the cursor from which a
-// later search can go on, even after an error.
+// find calls handle for each matching listing. It returns a cursor for resuming the search, even
+// after an error.
 func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*apiv1.Listing) error) (next string, err error) {
-	in, err := o.filter(cmd, c)
+	req, err := o.buildRequest(cmd, c)
 	if err != nil {
 		return "", err
 	}
-	var progress *meter // from the second page on
-	read := 0
-	next, err = c.Find(cmd.Context(), in, func(page *apiv1.FindListingsResponse) error {
-		if read > 0 && progress == nil {
+	var progress *meter // shown from the second page on
+	recordsRead := 0
+	next, err = c.Find(cmd.Context(), req, func(page *apiv1.FindListingsResponse) error {
+		if recordsRead > 0 && progress == nil {
 			progress = newMeter(cmd, "records read", 0)
 		}
-		if read += int(page.Read); progress != nil {
-			progress.update(read)
+		if recordsRead += int(page.Read); progress != nil {
+			progress.update(recordsRead)
 		}
 		for _, l := range page.Listings {
 			if err := handle(l); err != nil {
@@ -145,8 +145,8 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 	if progress != nil {
 		progress.finish()
 	}
-	if call, ok := errors.AsType[*client.CallError](err); ok && call.Misused() {
-		err = usageError{call}
+	if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.Misused() {
+		err = usageError{callErr}
 	}
 	return next, err
 }
@@ -156,8 +156,8 @@ type findJSON struct {
 	Next     string        `json:"next"` // cursor for --after; empty on the last page
 }
 
-// maxFound is the largest number of listings or decisions in one table or JSON document.
-const maxFound = 10_000
+// maxPageSize is the maximum number of listings or decisions in one table or JSON document.
+const maxPageSize = 10_000
 
 func newListFindCommand() *cobra.Command {
 	var o findOptions
@@ -176,8 +176,8 @@ in list get. With -o ndjson the cursor is on stderr.`,
 	cmd.Flags().Uint32Var(&o.limit, "limit", 50, "number of listings on a page")
 	cmd.Flags().Bool("ended", false, "also listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if o.limit < 1 || o.limit > maxFound {
-			return bilingualUsage("--limit 须为 1 至 %s；如需全部，请使用 list export", "limit: must be 1 to %s; list export writes any number", formatCount(maxFound))
+		if o.limit < 1 || o.limit > maxPageSize {
+			return bilingualUsage("--limit 须为 1 至 %s；如需全部，请使用 list export", "limit: must be 1 to %s; list export writes any number", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			names, err := reporterNames(cmd, c)
@@ -226,10 +226,9 @@ func noteNext(cmd *cobra.Command, next string) {
 	}
 }
 
-// exportFound exports the listings that the flags select. If the search ends early, because of
-// --limit, an interruption or an error of the node, it prints the cursor from which the user can go
-// on. It prints no cursor if writing the output has failed, because listings before the cursor may
-// then be missing.
+// exportFound exports the matching listings. If --limit, an interruption or a node error ends the
+// search early, it prints a cursor for resuming. It prints no cursor after a write error, because
+// earlier listings may then be missing.
 func (o *findOptions) exportFound(cmd *cobra.Command, c *client.Client) error {
 	names, err := reporterNames(cmd, c)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// readListings reads listing ids as a command does, with the text as its standard input.
+// readListings reads listing ids like a command that receives text on standard input.
 func readListings(text string, arguments ...string) (ids []risk.ListingID, notes string, err error) {
 	cmd, out := &cobra.Command{}, &bytes.Buffer{}
 	cmd.SetIn(strings.NewReader(text))
@@ -25,8 +25,8 @@ func readListings(text string, arguments ...string) (ids []risk.ListingID, notes
 
 func TestIDsAreReadFromAllFormats(t *testing.T) {
 	for name, text := range map[string]string{
-		"one a line":                    "41.0\n41.10\n",
-		"remarks and spaces":            "# the Friday list\n\n 41.0  # noodles\r\n\r\n41.10",
+		"one per line":                  "41.0\n41.10\n",
+		"comments and spaces":           "# the Friday list\n\n 41.0  # noodles\r\n\r\n41.10",
 		"one line":                      "41.0, 41.10",
 		"quoted":                        "\"41.0\"\n'41.10'\n",
 		"twice":                         "41.0\n41.10\n41.0\n",
@@ -38,19 +38,19 @@ func TestIDsAreReadFromAllFormats(t *testing.T) {
 		"complaints":                    `[{"id":"5a386e6b68a2007898b5d3ce4845ae65","listing":"41.0"},{"listing":"41.10"}]`,
 		"a table of the console":        "\ufeffListing,Kind\n41.0,\"IP, address\"\n41.10,IP\n",
 		"a table in Chinese":            "\ufeff时间,事项,名单记录\n2026-12-18,规则已变更,\n2026-12-18,已列入,41.0\n2026-12-18,已列入,41.10\n",
-		"digits of full width":          "４１．０\n41.10\u200b\n",
-		"texts of a spreadsheet":        "id,note\n=\"41.0\",x\n\"=\"\"41.10\"\"\",y\n",
+		"full-width digits":             "４１．０\n41.10\u200b\n",
+		"spreadsheet text cells":        "id,note\n=\"41.0\",x\n\"=\"\"41.10\"\"\",y\n",
 		"a title in Chinese":            "编号\n41.0\n41.10\n",
 		"two columns in Chinese":        "说明,编号\nx,41.0\ny,41.10\n",
 		"a title in words":              "Listing ID\n41.0\n41.10\n",
-		"a line above":                  "要解除的名单\n41.0\n41.10\n",
+		"a heading line":                "要解除的名单\n41.0\n41.10\n",
 		"a table with semicolons":       "id;note\n41.0;\"two\nlines\"\n41.10;x\n",
 	} {
 		ids, notes, err := readListings(text, "-")
 		if got := fmt.Sprint(ids); got != "[41.0 41.10]" || err != nil {
-			t.Errorf("%s: %s, %v", name, got, err)
+			t.Errorf("%s: got %s, %v; want [41.0 41.10]", name, got, err)
 		}
-		if isLeftOut := strings.Contains(notes, "left out (1)"); isLeftOut != (name == "output of inbox tail" || name == "a table in Chinese" || name == "a line above") {
+		if isLeftOut := strings.Contains(notes, "left out (1)"); isLeftOut != (name == "output of inbox tail" || name == "a table in Chinese" || name == "a heading line") {
 			t.Errorf("%s: notes %q", name, notes)
 		}
 	}
@@ -73,19 +73,19 @@ func TestErrorNamesTheWrongID(t *testing.T) {
 		"nothing":                   {"# nothing\n", []string{"-"}, "file: standard input has no id; nothing was sent"},
 		"no argument":               {"", nil, "listing: is missing; "},
 		"standard input twice":      {"41.7", []string{"-", "-"}, "file: is standard input already"},
-		"a table for people":        {" id    kind  code\n 41.7  ip    12\n", []string{"-"}, `file: line 1 of standard input: listing id: "id"`},
+		"human-readable output":     {" id    kind  code\n 41.7  ip    12\n", []string{"-"}, `file: line 1 of standard input: listing id: "id"`},
 		"a workbook":                {tables.AllFormats(t, []string{"id,note", "41.10,x", "41.11,y"})["a workbook"], []string{"-"}, "is a workbook, and a spreadsheet writes 41.10 as 41.1"},
 		"entries without a listing": {`{"id":"rules","what":"rules_changed"}`, []string{"-"}, "has no id"},
 	} {
 		if ids, _, err := readListings(test.text, test.arguments...); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: %v, %v; want %q", name, ids, err, test.want)
+			t.Errorf("%s: got %v, %v; want %q", name, ids, err, test.want)
 		}
 	}
 }
 
 func TestIDsThatLostTheirZerosAreRefused(t *testing.T) {
 	plainIDs, quotedIDs := "", "Listing,Kind\n"
-	for item := range minIDsForProof + 10 {
+	for item := range minIDsForZeroTest + 10 {
 		if item%10 != 0 {
 			plainIDs += fmt.Sprintf("41.%d\n", item)
 			quotedIDs += fmt.Sprintf("'41.%d,phone\n", item)
@@ -94,10 +94,10 @@ func TestIDsThatLostTheirZerosAreRefused(t *testing.T) {
 	if ids, _, err := readListings(plainIDs, "-"); err == nil || !strings.Contains(err.Error(), "ends in 0, so a spreadsheet has written 41.10 as 41.1") {
 		t.Errorf("%d ids, %v", len(ids), err)
 	}
-	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsForProof {
+	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsForZeroTest {
 		t.Errorf("with a zero: %d ids, %v", len(ids), err)
 	}
-	if ids, _, err := readListings(quotedIDs, "-"); err != nil || len(ids) < minIDsForProof {
+	if ids, _, err := readListings(quotedIDs, "-"); err != nil || len(ids) < minIDsForZeroTest {
 		t.Errorf("the console's table: %d ids, %v", len(ids), err)
 	}
 }

@@ -15,11 +15,11 @@ import (
 type liftedListingsJSON struct {
 	Lifted []string `json:"lifted"`
 	Size   uint64   `json:"size"`
-	Ended  []string `json:"ended,omitempty"` // listings that had ended before, or that ended together with another listing of the same report
-	Undo   string   `json:"undo,omitempty"`  // argument with which `risknet list undo` brings the listings back
+	Ended  []string `json:"ended,omitempty"` // already ended, or ended along with their case
+	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }
 
-// liftOptions has the flags of the command `risknet list lift`.
+// liftOptions holds the flags of `risknet list lift`.
 type liftOptions struct {
 	listings           *listingIDFlags
 	kind, reason, note string
@@ -80,8 +80,8 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err := o.confirmLift(cmd, listings, ids, reason); err != nil {
 			return err
 		}
-		liftCommand := &listingCommand{cmd, c, "lift", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
-			return client.Lift(cmd.Context(), signer, reason, o.note, part...)
+		liftCommand := &listingCommand{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
+			return client.Lift(cmd.Context(), signer, reason, o.note, batch...)
 		}}
 		result, err := liftCommand.run(ids, true)
 		if err != nil {
@@ -105,9 +105,9 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	})
 }
 
-// undoArgument returns the argument with which `risknet list undo` brings the listings back. It returns an
-// empty text if the protocol of the network has no undo. It also does so if the hub has named
-// listings by their ids, because these listings can belong to another institution.
+// undoArgument returns the argument for `risknet list undo` that restores the listings. It returns
+// "" if the network's protocol lacks undo. It also returns "" if the hub lifted listings by id,
+// because they may belong to another institution.
 func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result *client.ListingOutcomes) string {
 	if o.kind == "" && c.Profile().Role() == "hub" {
 		return ""
@@ -118,13 +118,13 @@ func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result 
 	return fmt.Sprintf("%d-%d", result.FirstLeaf, result.Size)
 }
 
-// findOwnListings returns those current listings about an identifier that come from the given reporter.
-func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, argument, reporter string) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
+// findOwnListings returns reporter's current listings for an identifier.
+func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier, reporter string) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
 	kind, err := parseKind(kindName)
 	if err != nil {
 		return nil, nil, err
 	}
-	listings, err := c.Listings(cmd.Context(), kind, argument, 0)
+	listings, err := c.Listings(cmd.Context(), kind, identifier, 0)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -137,7 +137,7 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, argument, r
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			note(cmd, inLocale("%s is one case of %s: all of it ends; --alone ends one", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(kindsOf(identifiersOf(l.Identifiers))))
+			note(cmd, inLocale("%s is one case of %s: all of it ends; --alone ends one", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
 		}
 		ownListings, ids = append(ownListings, l), append(ids, id)
 	}

@@ -54,16 +54,16 @@ With --suspend, one key takes the listings out of force at once, and --resume br
 	return cmd
 }
 
-// undoRange reads the part of the ledger whose changes will be undone, from the argument or from --since.
-func (o *undoOptions) undoRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
-	count := 0
+// parseRange parses the ledger range to undo, from the argument or from --since.
+func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
+	modeCount := 0
 	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.endsAsErrors} {
 		if isSet {
-			count++
+			modeCount++
 		}
 	}
 	switch {
-	case count > 1:
+	case modeCount > 1:
 		return r, usagef("suspend: give one of --suspend, --resume, --abuse and --as-errors")
 	case o.note != "" && !o.suspend && !o.resume:
 		return r, usagef("note: goes with --suspend or --resume; leave it out")
@@ -88,7 +88,7 @@ func (o *undoOptions) undoRange(cmd *cobra.Command, args []string) (r client.Und
 	from, to, hasDash := strings.Cut(args[0], "-")
 	var parseErrs [2]error
 	r.From, parseErrs[0] = strconv.ParseUint(from, 10, 64)
-	if to != "" { // the range of an interrupted import can lack its end
+	if to != "" { // an interrupted import may print an open-ended range
 		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
 	}
 	if errors.Join(parseErrs[:]...) != nil || !hasDash {
@@ -101,7 +101,7 @@ func (o *undoOptions) undoRange(cmd *cobra.Command, args []string) (r client.Und
 }
 
 func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
-	undoRange, err := o.undoRange(cmd, args)
+	undoRange, err := o.parseRange(cmd, args)
 	if err != nil {
 		return err
 	}
@@ -110,43 +110,43 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		if err != nil {
 			return err
 		}
-		search := newMeter(cmd, "changes found", 0)
-		plan, err := c.PlanUndo(cmd.Context(), undoRange, search.update)
-		search.finish()
+		progress := newMeter(cmd, "changes found", 0)
+		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.update)
+		progress.finish()
 		if err != nil {
 			return addUndoChinese(err)
 		}
 		out := expectedUndo(plan)
-		countChanges := o.countChanges(plan)
+		changeCount := o.countChanges(plan)
 		printNothing := func(w io.Writer) { fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理")) }
 		if o.dryRun {
 			return emit(cmd, out, func(w io.Writer) {
-				if o.print(w, plan); countChanges == 0 {
+				if o.print(w, plan); changeCount == 0 {
 					printNothing(w)
 				}
 			})
 		}
 		o.print(cmd.ErrOrStderr(), plan)
-		if countChanges == 0 {
+		if changeCount == 0 {
 			return emit(cmd, out.withoutChanges(), printNothing)
 		}
 		if err := o.validateProtocol(protocol, plan); err != nil {
 			return err
 		}
 		if writesDraft(cmd) {
-			if leftOut := plan.FitDraft(); leftOut > 0 {
-				note(cmd, "the draft does not hold %s; when it is signed and sent, run the same command again for them", countText(leftOut, "listing"))
+			if omitted := plan.FitDraft(); omitted > 0 {
+				note(cmd, "the draft does not hold %s; when it is signed and sent, run the same command again for them", countText(omitted, "listing"))
 			}
 		}
 		if err := confirm(cmd, o.yes, "%s", inLocale("Do this on all nodes of the network?", "确认在全网节点执行？")); err != nil {
 			return err
 		}
-		return o.send(cmd, signer, plan, countChanges, out)
+		return o.send(cmd, signer, plan, changeCount, out)
 	})
 }
 
-// setReporter sets the institution whose changes are undone. It returns the protocol of the network, and an error if
-// the caller may not undo changes of that institution.
+// setReporter determines whose changes to undo, and verifies that the caller may undo them. It
+// returns the network's protocol version.
 func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *client.Author, changes *client.UndoRange) (protocol uint32, err error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
@@ -162,21 +162,20 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 			return 0, usagef("reporter: %v; see institution list", err)
 		}
 	}
-	isHub, isOther := signer.Reporter.String() == network.Hub, changes.Reporter != signer.Reporter
+	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, changes.Reporter != signer.Reporter
 	switch {
-	case isOther && !isHub:
+	case isOtherReporter && !isHub:
 		return 0, bilingual.Errorf("只有清算机构可以撤回其他机构的变更：请联系清算机构", "reporter: only the hub can undo changes of another institution; ask the hub")
 	case (o.suspend || o.resume) && !isHub:
 		return 0, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录", "suspend: only the hub suspends and resumes listings; leave it out to take your own changes back")
-	case o.isAbuse && !isOther:
+	case o.isAbuse && !isOtherReporter:
 		return 0, usagef("abuse: is for the hub to say of another institution; name it with --reporter")
 	}
 	return network.Protocol, nil
 }
 
-// validateProtocol returns an error if the protocol of the network is too old for an undo. The error
-// recommends --as-errors. validateProtocol also returns an error if --as-errors is given although
-// the network can undo changes.
+// validateProtocol returns an error if the protocol is too old for undo and --as-errors is not set,
+// or if --as-errors is set although undo is available.
 func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
 	switch isOld := protocol < client.UndoProtocol; {
 	case o.suspend || o.resume || isOld == o.endsAsErrors:
@@ -207,32 +206,32 @@ func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
 }
 
 func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *client.UndoPlan, total int, out *undoJSON) error {
-	m := newMeter(cmd, "undo", int64(total))
-	u := &client.UndoRun{To: signer, Progress: m.update}
+	progress := newMeter(cmd, "undo", int64(total))
+	undoRun := &client.UndoRun{To: signer, Progress: progress.update}
 	var result client.UndoResult
 	var err error
 	switch {
 	case o.suspend:
-		result, err = u.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
+		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
 	case o.resume:
-		result, err = u.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
+		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
 	case o.endsAsErrors:
-		result, err = u.EndAsErrors(cmd.Context(), plan)
+		result, err = undoRun.EndAsErrors(cmd.Context(), plan)
 	default:
-		result, err = u.Undo(cmd.Context(), plan, o.isAbuse)
+		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
 	}
-	m.finish()
+	progress.finish()
 	if _, isDrafted := errors.AsType[*client.DraftedError](err); err != nil && !isDrafted {
 		note(cmd, "%s of %s done before the interruption%s; to go on, run: %s", formatCount(result.Done()), formatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
 	}
 	if err != nil {
 		return err
 	}
-	out.add(result)
+	out.applyResult(result)
 	return emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
 }
 
-// continueCommand returns the command that continues the same undo.
+// continueCommand returns the command line that resumes an interrupted undo.
 func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
 	text := client.UndoCommand(plan.From, plan.To)
 	if o.reporter != "" {

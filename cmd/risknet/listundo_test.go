@@ -7,24 +7,25 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// Under a protocol without an undo, --as-errors can still end the new listings, but each then counts as an error.
+// If the protocol lacks undo, --as-errors can still end the new listings, but each counts as an
+// error.
 func TestUndoNeedsProtocolWithUndo(t *testing.T) {
 	plan := &client.UndoPlan{NewListings: client.CodeCount{12: 3000}}
 	for _, test := range []struct {
 		name     string
 		protocol uint32
 		options  undoOptions
-		want     string // in the error; empty for none
+		want     string // substring of the error; empty for success
 	}{
 		{"an undo", client.UndoProtocol, undoOptions{}, ""},
 		{"an undo under an older protocol", client.UndoProtocol - 1, undoOptions{}, "--as-errors ends the 3,000 new listings; each counts as an error"},
 		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{endsAsErrors: true}, ""},
-		{"--as-errors without need", client.UndoProtocol, undoOptions{endsAsErrors: true}, "leave it out"},
+		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{endsAsErrors: true}, "leave it out"},
 		{"the hub suspends under any protocol", client.UndoProtocol - 1, undoOptions{suspend: true}, ""},
 	} {
 		err := test.options.validateProtocol(test.protocol, plan)
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: %v, want %q", test.name, err, test.want)
+			t.Errorf("%s: got %v, want %q", test.name, err, test.want)
 		}
 	}
 }

@@ -10,32 +10,32 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Every tenth id ends in 0. So if none of at least minIDsForProof ids ends in 0, a spreadsheet has removed the zeros.
-const minIDsForProof = 50
+// One id in ten ends in 0. If a file has at least minIDsForZeroTest ids and none ends in 0, a
+// spreadsheet has stripped the zeros.
+const minIDsForZeroTest = 50
 
-// refuseLostZeros returns an error if a spreadsheet may have changed the ids in the file. A
-// spreadsheet reads the id 41.10 as a number and writes it as 41.1, which is the id of another
-// listing. The other columns of the file do not show which listing was meant, because all listings
-// of an import can have the same kind, code and level.
-func (f *idFile) refuseLostZeros(cmd *cobra.Command) error {
-	places := map[risk.ListingID]string{}
+// verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
+// treats the id 41.10 as a number and writes 41.1, which is a different listing. The other columns
+// cannot resolve the ambiguity, because all listings of an import can share a kind, code and level.
+func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
+	locations := map[risk.ListingID]string{}
 	var ids []risk.ListingID
 	for _, given := range f.ids {
 		id, err := risk.ParseItemID(given.text)
 		if err != nil || strings.HasSuffix(given.text, "0") {
-			return nil // the id is wrong, or the file still has its zeros
+			return nil // not a listing id, or the zeros are intact
 		}
-		if given.isUnquoted && places[id] == "" {
-			places[id], ids = given.place, append(ids, id)
+		if given.isUnquoted && locations[id] == "" {
+			locations[id], ids = given.location, append(ids, id)
 		}
 	}
-	if len(ids) >= minIDsForProof {
+	if len(ids) >= minIDsForZeroTest {
 		return fmt.Errorf("file: none of the %s ids of %s ends in 0, so a spreadsheet has written 41.10 as 41.1; %s", formatCount(len(ids)), f.name, zerosAdvice)
 	}
 	if !f.isTable {
 		return nil
 	}
-	shortIDs := map[risk.ListingID]risk.ListingID{} // ids in the file, by the ids that they may have been before
+	shortIDs := map[risk.ListingID]risk.ListingID{} // maps each possible original id to the id in the file
 	var fullIDs []risk.ListingID
 	for _, id := range ids {
 		for item := int(id.Item) * 10; item > 0 && item < risk.MaxItems; item *= 10 {
@@ -53,7 +53,7 @@ func (f *idFile) refuseLostZeros(cmd *cobra.Command) error {
 		}
 		for i, reporter := range reporters {
 			if id := shortIDs[fullIDs[i]]; reporter != "" {
-				return fmt.Errorf("file: %s: %s may stand for %s, because no id there ends in 0 and a spreadsheet removes such zeros; %s", places[id], id, fullIDs[i], zerosAdvice)
+				return fmt.Errorf("file: %s: %s may stand for %s, because no id there ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], zerosAdvice)
 			}
 		}
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra/doc"
 )
 
-// newManCommand returns the command that writes the man pages, for people who build packages.
+// newManCommand returns a hidden command that generates man pages for packagers.
 func newManCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "man DIR",
@@ -33,7 +33,7 @@ func listSubcommands(cmd *cobra.Command) {
 	}
 	var text strings.Builder
 	text.WriteString(cmp.Or(cmd.Long, cmd.Short) + "\n\n# COMMANDS\n")
-	list := func(group string) {
+	writeGroup := func(group string) {
 		for _, child := range cmd.Commands() {
 			if child.GroupID == group && child.IsAvailableCommand() {
 				fmt.Fprintf(&text, "**%s(1)**\n: %s\n\n", strings.ReplaceAll(child.CommandPath(), " ", "-"), child.Short)
@@ -42,12 +42,12 @@ func listSubcommands(cmd *cobra.Command) {
 	}
 	for _, group := range cmd.Groups() {
 		fmt.Fprintf(&text, "## %s\n\n", strings.TrimSuffix(group.Title, ":"))
-		list(group.ID)
+		writeGroup(group.ID)
 	}
 	if len(cmd.Groups()) > 0 {
 		text.WriteString("## Additional Commands\n\n")
 	}
-	list("")
+	writeGroup("")
 	cmd.Long = text.String()
 	for _, child := range cmd.Commands() {
 		listSubcommands(child)

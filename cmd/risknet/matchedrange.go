@@ -9,23 +9,22 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// A listing of a range of addresses, or of a domain, also applies to the addresses and domains in it. matchedRange
-// returns the range or domain through which a listing applies to a value. The scope says how long that range or domain
-// is: ipv4/28 is a range with a prefix of 28 bits, and domain/2 is a domain with two labels. If the value is in no such
-// range or domain, matchedRange returns the scope itself.
+// matchedRange returns the listed IP range or parent domain that contains the raw value. The scope
+// gives its size: "ipv4/28" is a 28-bit prefix, and "domain/2" is a domain with two labels. If the
+// value cannot be interpreted in that scope, matchedRange returns the scope itself.
 func matchedRange(kind risk.Kind, raw, scope string) string {
 	subject, err := token.Normalise(kind, raw)
-	family, length, _ := strings.Cut(scope, "/")
-	lengthNumber, lengthErr := strconv.Atoi(length)
+	family, lengthText, _ := strings.Cut(scope, "/")
+	size, lengthErr := strconv.Atoi(lengthText)
 	if err != nil || lengthErr != nil {
 		return scope
 	}
 	if family == "domain" {
-		return lastLabels(subject.Value, lengthNumber)
+		return lastLabels(subject.Value, size)
 	}
 	address, _, _ := strings.Cut(subject.Value, "/")
 	if ip, err := netip.ParseAddr(address); err == nil {
-		if prefix, err := ip.Prefix(lengthNumber); err == nil {
+		if prefix, err := ip.Prefix(size); err == nil {
 			return prefix.String()
 		}
 	}

@@ -20,7 +20,7 @@ func TestMatchingRangeOrDomainIsNamed(t *testing.T) {
 		{risk.KindIP, "203.0.113.9", "exact", "exact"},
 	} {
 		if got := matchedRange(test.kind, test.raw, test.scope); got != test.want {
-			t.Errorf("%s %s by %s is %q, want %q", test.kind, test.raw, test.scope, got, test.want)
+			t.Errorf("%s %s in scope %s: got %q, want %q", test.kind, test.raw, test.scope, got, test.want)
 		}
 	}
 }

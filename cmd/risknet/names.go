@@ -16,9 +16,9 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// knownNames has the names of institutions by their reporting ids. Only the hub and the auditor can
-// know the names, from a file that proves them; see [client.NamedOpening]. Members see only the
-// reporting ids, and letters that stand for them.
+// knownNames maps reporting ids to institution names. Only the hub and the auditor have the file
+// that proves the names; see [client.NamedOpening]. Members see labels such as "institution C"
+// instead.
 type knownNames map[string]string
 
 func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
@@ -29,9 +29,9 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 	if err != nil || len(openings) == 0 {
 		return nil, err
 	}
-	list, err := c.Institutions(cmd.Context())
+	institutions, err := c.Institutions(cmd.Context())
 	names := knownNames{}
-	for _, institution := range list {
+	for _, institution := range institutions {
 		if name := client.NameOf(openings, institution); name != "" {
 			names[institution.Reporter] = name
 		}
@@ -39,18 +39,18 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 	return names, err
 }
 
-// labels returns the texts with which tables name institutions, by their reporting ids. They are the same as in the
-// console: the name if it is known, and otherwise letters, as in "institution C".
-func (n knownNames) labels(institutions []*apiv1.Institution, own *client.Profile) map[string]string {
+// labels maps each reporting id to the label shown in tables. As in the console, that is the name
+// if known, and otherwise a placeholder such as "institution C".
+func (n knownNames) labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
 	labels := map[string]string{}
 	for reporter, letters := range client.InstitutionLetters(institutions) {
 		labels[reporter] = cmp.Or(n[reporter], inLocale("institution ", "机构 ")+letters)
 	}
-	labels[own.Reporter] = cmp.Or(own.Institution, labels[own.Reporter])
+	labels[profile.Reporter] = cmp.Or(profile.Institution, labels[profile.Reporter])
 	return labels
 }
 
-// addLabels adds the text with which a table names the reporter to each listing.
+// addLabels sets the reporter's label on each listing.
 func (n knownNames) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]listingJSON) {
 	if format, _ := formatOf(cmd); format != "human" {
 		return
@@ -67,21 +67,21 @@ func (n knownNames) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]l
 	}
 }
 
-// reporterLetters matches the text with which a table names an institution whose name is not known.
-var reporterLetters = regexp.MustCompile(`^(?:institution|机构) *([A-Z]+)$`)
+// reporterLabelPattern matches a placeholder label such as "institution C".
+var reporterLabelPattern = regexp.MustCompile(`^(?:institution|机构) *([A-Z]+)$`)
 
-// findReporterByLetters returns the reporting id of the institution that tables name by these letters.
-func findReporterByLetters(cmd *cobra.Command, c *client.Client, wanted string) (string, error) {
+// findReporterByLetters returns the reporting id behind the letters of a placeholder label.
+func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters string) (string, error) {
 	institutions, err := c.Institutions(cmd.Context())
 	if err != nil {
 		return "", err
 	}
 	for reporter, letters := range client.InstitutionLetters(institutions) {
-		if letters == wanted {
+		if letters == wantLetters {
 			return reporter, nil
 		}
 	}
-	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wanted)
+	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wantLetters)
 }
 
 func (n knownNames) listing(l *apiv1.Listing) listingJSON {
@@ -135,26 +135,26 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			list, err := c.Institutions(cmd.Context())
+			institutions, err := c.Institutions(cmd.Context())
 			if err != nil {
 				return err
 			}
 			out, lines := []nameJSON{}, []table.Row{}
-			for _, i := range list {
-				row := nameJSON{i.Reporter, client.NameOf(openings, i), i.Role, i.Stage}
+			for _, institution := range institutions {
+				row := nameJSON{institution.Reporter, client.NameOf(openings, institution), institution.Role, institution.Stage}
 				out, lines = append(out, row), append(lines, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
 			}
 			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, lines) }); err != nil {
 				return err
 			}
-			for _, o := range openings {
-				isKnown := slices.ContainsFunc(list, func(i *apiv1.Institution) bool { return i.Reporter == o.Reporter.String() })
-				if !isKnown { // the admission of the institution may still be a draft
-					note(cmd, "the ledger has no institution %s yet, which is %s by this file", o.Reporter, oneLine(o.Name))
+			for _, opening := range openings {
+				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
+				if !isKnown { // the admission may still be a draft
+					note(cmd, "the ledger has no institution %s yet, which is %s by this file", opening.Reporter, oneLine(opening.Name))
 					continue
 				}
-				if !slices.ContainsFunc(list, o.Opens) {
-					return fmt.Errorf("openings: %s says that %s is %q, and the ledger's commitment is to another name; ask the hub", file, o.Reporter, oneLine(o.Name))
+				if !slices.ContainsFunc(institutions, opening.Opens) {
+					return fmt.Errorf("openings: %s says that %s is %q, and the ledger's commitment is to another name; ask the hub", file, opening.Reporter, oneLine(opening.Name))
 				}
 			}
 			return nil

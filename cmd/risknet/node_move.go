@@ -69,7 +69,7 @@ JSON: {"name","raft","api","http","size"}.`,
 	return cmd
 }
 
-// nodeRecord returns the command that would set the record of a node to its present values.
+// nodeRecord returns a PutNode command filled with the node's current values.
 func nodeRecord(n *apiv1.Node) (*risk.PutNode, error) {
 	id, err := risk.ParseID(n.Id)
 	if err != nil {

@@ -15,15 +15,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A draft is a command that further persons have to sign. It is in a file or on a node of the hub.
-// The names of drafts on a node begin with nodeDraftPrefix.
+// A draft is a command that still needs signatures. It is stored in a file or on a hub node. The
+// name of a draft on a node begins with nodeDraftPrefix.
 const nodeDraftPrefix = "node:"
 
-func isOnNode(file string) bool { return strings.HasPrefix(file, nodeDraftPrefix) }
+func isNodeDraft(file string) bool { return strings.HasPrefix(file, nodeDraftPrefix) }
 
-// nodeDraftName returns the name of a draft on a node. It has only the first 12 digits of the id,
-// so that people can type it. Two drafts hardly ever have the same 12 digits, because the id is a
-// hash. If they do, findDraft returns an error.
+// nodeDraftName returns the name of a draft on a node. The id is a hash, shortened to 12 digits for
+// easy typing. In the unlikely event of a collision, findDraft returns an error.
 func nodeDraftName(id string) string { return nodeDraftPrefix + id[:12] }
 
 func readDraft(file string) (*client.CommandDraft, error) {
@@ -38,8 +37,8 @@ func readDraft(file string) (*client.CommandDraft, error) {
 	return d, nil
 }
 
-// openNodeDrafts returns the drafts that the node of the hub keeps. The node shows them only to the holder of a signing
-// key of the hub.
+// openNodeDrafts gives access to the drafts on the hub's node. It requires one of the hub's signing
+// keys.
 func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*client.KeptDrafts, error) {
 	keys, err := signingKeys(c.Profile(), keyFiles)
 	if err != nil {
@@ -53,29 +52,29 @@ func (d *openedDraft) fetch(cmd *cobra.Command, keyFiles []string) (err error) {
 	if d.nodeDrafts, err = openNodeDrafts(cmd, d.client, keyFiles); err != nil {
 		return err
 	}
-	kept, err := findDraft(cmd, d.nodeDrafts, d.file)
+	stored, err := findDraft(cmd, d.nodeDrafts, d.file)
 	if err != nil {
 		return err
 	}
-	if kept.Err != nil {
-		return fmt.Errorf("draft: %s %w", d.file, kept.Err)
+	if stored.Err != nil {
+		return fmt.Errorf("draft: %s %w", d.file, stored.Err)
 	}
-	d.draft = kept.Draft
+	d.draft = stored.Draft
 	return nil
 }
 
-// findDraft returns the draft whose id begins with the name. It returns an error if no draft or several drafts match.
+// findDraft returns the draft with the given name. It fails unless exactly one draft matches.
 func findDraft(cmd *cobra.Command, nodeDrafts *client.KeptDrafts, name string) (client.KeptDraft, error) {
-	list, err := nodeDrafts.List(cmd.Context())
+	drafts, err := nodeDrafts.List(cmd.Context())
 	if err != nil {
 		return client.KeptDraft{}, err
 	}
 	prefix := strings.TrimPrefix(name, nodeDraftPrefix)
-	list = slices.DeleteFunc(list, func(d client.KeptDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
-	if len(list) != 1 {
-		return client.KeptDraft{}, fmt.Errorf("draft: the node has %s with the name %s; see risknet draft list", countText(len(list), "draft"), name)
+	drafts = slices.DeleteFunc(drafts, func(d client.KeptDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
+	if len(drafts) != 1 {
+		return client.KeptDraft{}, fmt.Errorf("draft: the node has %s with the name %s; see risknet draft list", countText(len(drafts), "draft"), name)
 	}
-	return list[0], nil
+	return drafts[0], nil
 }
 
 // save replaces the draft in its file or on the node.
@@ -117,13 +116,13 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 				if err != nil {
 					return err
 				}
-				list, err := nodeDrafts.List(cmd.Context())
+				drafts, err := nodeDrafts.List(cmd.Context())
 				if err != nil {
 					return err
 				}
 				out, lines := []nodeDraftJSON{}, []table.Row{}
-				for _, kept := range list {
-					row := nodeDraftOf(kept)
+				for _, stored := range drafts {
+					row := newNodeDraftJSON(stored)
 					out = append(out, row)
 					text := strings.Join(row.Does, ", ")
 					if row.Error != "" {
@@ -142,17 +141,17 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 		}}
 }
 
-func nodeDraftOf(kept client.KeptDraft) nodeDraftJSON {
-	row := nodeDraftJSON{File: nodeDraftName(kept.ID), Does: []string{}, SignedBy: []string{}, ToSign: []string{}}
-	if kept.Err != nil {
-		row.Error = kept.Err.Error()
+func newNodeDraftJSON(stored client.KeptDraft) nodeDraftJSON {
+	row := nodeDraftJSON{File: nodeDraftName(stored.ID), Does: []string{}, SignedBy: []string{}, ToSign: []string{}}
+	if stored.Err != nil {
+		row.Error = stored.Err.Error()
 		return row
 	}
-	signed, missing := kept.Draft.Signers()
+	signed, missing := stored.Draft.Signers()
 	row.SignedBy, row.ToSign = idTexts(signed), idTexts(missing)
-	_, row.Comment = client.OpeningsIn(kept.Draft.Comment)
-	row.EndsAt = timeText(kept.Draft.EndsAt().UnixMilli())
-	commands, _ := kept.Draft.Commands()
+	_, row.Comment = client.OpeningsIn(stored.Draft.Comment)
+	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
+	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind
 	for _, command := range commands {
 		if kind := command.Params.Kind(); !slices.Contains(kinds, kind) {
@@ -167,7 +166,7 @@ func newDraftRemoveCommand() *cobra.Command {
 	return &cobra.Command{Use: "remove node:ID", Short: "Remove a draft from the hub's node; a copy can still be signed and sent",
 		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !isOnNode(args[0]) {
+			if !isNodeDraft(args[0]) {
 				return usagef("draft: %q is not on the node; delete the file", args[0])
 			}
 			return withNode(cmd, func(c *client.Client) error {
@@ -175,14 +174,14 @@ func newDraftRemoveCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				kept, err := findDraft(cmd, nodeDrafts, args[0])
+				stored, err := findDraft(cmd, nodeDrafts, args[0])
 				if err == nil {
-					err = nodeDrafts.Remove(cmd.Context(), kept.ID)
+					err = nodeDrafts.Remove(cmd.Context(), stored.ID)
 				}
 				if err != nil {
 					return err
 				}
-				out := map[string]string{"removed": nodeDraftName(kept.ID)}
+				out := map[string]string{"removed": nodeDraftName(stored.ID)}
 				return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "removed %s\n", out["removed"]) })
 			})
 		}}

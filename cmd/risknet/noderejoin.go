@@ -19,21 +19,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rejoinJSON has the commands that a node has and the network lacks.
+// rejoinJSON describes the commands that a node holds but the network has lost.
 type rejoinJSON struct {
 	Node        string               `json:"node"`
-	Commands    int                  `json:"commands"` // number of commands, of all institutions
-	OwnCommands []missingCommandJSON `json:"own"`      // commands of the institution that runs the node
+	Commands    int                  `json:"commands"` // total for all institutions
+	OwnCommands []missingCommandJSON `json:"own"`      // from the institution that runs the node
 
-	Others              []node.LackedCount `json:"others"` // commands of other institutions
+	Others              []node.LackedCount `json:"others"` // from other institutions
 	Done                bool               `json:"done"`
-	SavedDir            string             `json:"aside,omitempty"`   // directory to which the old data was moved
-	MissingCommandsFile string             `json:"file,omitempty"`    // file with the missing commands, for `risknet list republish`
-	EarlierFiles        []string           `json:"earlier,omitempty"` // files of earlier calls of `risknet node rejoin`
+	SavedDir            string             `json:"aside,omitempty"`   // where the old data was moved
+	MissingCommandsFile string             `json:"file,omitempty"`    // input for `risknet list republish`
+	EarlierFiles        []string           `json:"earlier,omitempty"` // left by earlier runs of `risknet node rejoin`
 }
 
-// missingCommandJSON is a command that the institution has to send again, because the network lacks
-// it.
+// missingCommandJSON is a lost command that the institution must send again.
 type missingCommandJSON struct {
 	Leaf    uint64    `json:"leaf"`
 	At      time.Time `json:"at"`
@@ -45,7 +44,7 @@ type missingCommandJSON struct {
 	Sources []string  `json:"sources"`
 }
 
-func missingCommandOf(c *node.LackedCommand) (missingCommandJSON, error) {
+func newMissingCommandJSON(c *node.LackedCommand) (missingCommandJSON, error) {
 	signed, err := risk.DecodeSigned(c.Signed)
 	if err != nil {
 		return missingCommandJSON{}, err
@@ -77,17 +76,17 @@ func missingCommandOf(c *node.LackedCommand) (missingCommandJSON, error) {
 }
 
 func (out *rejoinJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s holds %s that the network lacks; %s of its own institution.\n", out.Node, countText(out.Commands, "command"), countIsOrAre(len(out.OwnCommands)))
+	fmt.Fprintf(w, "%s holds %s that the network lacks; %s of its own institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
 	if len(out.OwnCommands) > 0 {
 		var lines []table.Row
-		for _, g := range out.byDay() {
+		for _, g := range out.groupByDay() {
 			lines = append(lines, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.Items, g.Lifts})
 		}
 		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, lines)
 	}
 	for _, o := range out.Others {
 		fmt.Fprintf(w, "%s of institution %s, the first at %s. Tell it to report again what it has reported since; the hub knows who it is.\n",
-			countIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
+			countWithIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
 	}
 	if !out.Done {
 		fmt.Fprintln(w, "Nothing was changed. Add --yes to move the data aside and join the network again.")
@@ -102,9 +101,8 @@ func (out *rejoinJSON) print(w io.Writer) {
 	}
 }
 
-// byDay combines the commands of one day that have the same kinds, codes and sources, and adds up
-// their numbers.
-func (out *rejoinJSON) byDay() (groups []*missingCommandJSON) {
+// groupByDay merges commands that share a day, kinds, codes and sources, and sums their counts.
+func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 	for _, c := range out.OwnCommands {
 		isSameGroup := func(group *missingCommandJSON) bool {
 			return group.At.Format(time.DateOnly) == c.At.Format(time.DateOnly) && group.Command == c.Command &&
@@ -119,7 +117,7 @@ func (out *rejoinJSON) byDay() (groups []*missingCommandJSON) {
 	return groups
 }
 
-func countIsOrAre(n int) string {
+func countWithIsOrAre(n int) string {
 	if n == 1 {
 		return "1 is"
 	}
@@ -127,7 +125,7 @@ func countIsOrAre(n int) string {
 }
 
 func newNodeRejoinCommand() *cobra.Command {
-	var config string
+	var configPath string
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "rejoin --config FILE --yes",
@@ -142,7 +140,7 @@ ready. If the command is interrupted, run it again.`,
 		Example: "  risknet node rejoin --config /etc/risknet/node.yaml\n  risknet node rejoin --config /etc/risknet/node.yaml --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := node.LoadConfig(config)
+			cfg, err := node.LoadConfig(configPath)
 			if err != nil {
 				return err
 			}
@@ -159,14 +157,14 @@ ready. If the command is interrupted, run it again.`,
 				out.Others = []node.LackedCount{}
 			}
 			for i := range info.OwnCommands {
-				if out.OwnCommands[i], err = missingCommandOf(&info.OwnCommands[i]); err != nil {
+				if out.OwnCommands[i], err = newMissingCommandJSON(&info.OwnCommands[i]); err != nil {
 					return err
 				}
 			}
 			return emit(cmd, out, out.print)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")
+	cmd.Flags().StringVar(&configPath, "config", "", "the node's configuration file (required)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "move the data aside, so that the node joins again")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd
@@ -186,8 +184,8 @@ Sending a file twice changes nothing.`,
 			if err != nil {
 				return err
 			}
-			return withAuthor(cmd, func(_ *client.Client, a *client.Author) error {
-				result, err := republish(cmd.Context(), a, lostCommands)
+			return withAuthor(cmd, func(_ *client.Client, author *client.Author) error {
+				result, err := republish(cmd.Context(), author, lostCommands)
 				if err != nil {
 					return err
 				}
@@ -215,7 +213,7 @@ func readMissingCommands(path string) ([]client.LostCommand, error) {
 	return lostCommands, nil
 }
 
-func republish(ctx context.Context, a *client.Author, lostCommands []client.LostCommand) (*client.RepublishResult, error) {
-	result, err := client.Republish(ctx, a, lostCommands)
+func republish(ctx context.Context, author *client.Author, lostCommands []client.LostCommand) (*client.RepublishResult, error) {
+	result, err := client.Republish(ctx, author, lostCommands)
 	return &result, err
 }

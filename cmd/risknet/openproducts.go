@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub opens a product, such as App payment, to the code of an institution. So the product stays open when the
-// institution itself is suspended. handleOpenProducts prints the products that are still open to the suspended
-// institution, or revokes them if revoke is true.
+// handleOpenProducts lists the products, such as App payment, that a suspended institution may
+// still use. If revoke is true, it revokes them. Suspension alone does not, because permits are
+// granted to the institution's code rather than to its reporting id.
 func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)
@@ -24,12 +24,12 @@ func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) err
 		if err != nil {
 			return err
 		}
-		switch isUnknown := code == ""; {
+		switch isCodeUnknown := code == ""; {
 		case len(products) == 0:
 			return nil
-		case isUnknown && revoke:
+		case isCodeUnknown && revoke:
 			return fmt.Errorf("revoke-products: it is suspended, and nothing was revoked: the directory of institution codes does not say which code is of %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
-		case isUnknown:
+		case isCodeUnknown:
 			note(cmd, "if it has products, revoke them: the directory of institution codes does not say which code is of %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
 			return nil
 		case !revoke:

@@ -34,9 +34,9 @@ func warningState(w *apiv1.OrderWarning) string {
 	return state
 }
 
-// endText returns a text with the time at which the partner settled the warning. If the partner did
-// not settle it in time, the text has the time until which an answer was possible.
-func endText(w *apiv1.OrderWarning) string {
+// warningEndText says when the warning was settled or, if it went unanswered, when the deadline
+// passed.
+func warningEndText(w *apiv1.OrderWarning) string {
 	switch {
 	case w.EndedAtMs == 0:
 		return ""
@@ -47,7 +47,7 @@ func endText(w *apiv1.OrderWarning) string {
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, direction(w.Received), w.Partner, warningState(w), endText(w))
+	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, direction(w.Received), w.Partner, warningState(w), warningEndText(w))
 	fmt.Fprintf(out, "  orders %s\n  why: %s\n", oneLine(strings.Join(w.Orders, ", ")), reasonText(w.Code, w.Words))
 	if w.AnswerWords != "" {
 		fmt.Fprintf(out, "  answer: %s\n", oneLine(w.AnswerWords))
@@ -77,21 +77,21 @@ and answers what it did.`,
 	addFormFlags(cmd, fields.WarningRequestForm)
 	requireFlags(cmd, "partner", "code")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		types, err := newTypeReader(cmd)
+		riskTypes, err := newRiskTypeReader(cmd)
 		if err != nil {
 			return err
 		}
-		texts, in := readFormFlags(cmd, fields.WarningRequestForm), &apiv1.SendWarningRequest{Orders: args}
+		texts, req := readFormFlags(cmd, fields.WarningRequestForm), &apiv1.SendWarningRequest{Orders: args}
 		texts["code"] = code.text
-		if err := cmp.Or(types.replaceName(texts), fields.WarningRequestForm.Read(in, texts)); err != nil {
+		if err := cmp.Or(riskTypes.replaceName(texts), fields.WarningRequestForm.Read(req, texts)); err != nil {
 			return usageError{err}
 		}
 		return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 			var err error
-			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
+			if req.Partner, err = findPartner(cmd, c, req.Partner); err != nil {
 				return nil, err
 			}
-			return c.SendWarning(cmd.Context(), in)
+			return c.SendWarning(cmd.Context(), req)
 		})
 	}
 	return cmd
@@ -102,20 +102,20 @@ func newWarningListCommand() *cobra.Command {
 		Long: `List the warnings that you have sent or received. With an id or the number of an order, show only these, with
 all details.`,
 		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612", Args: cobra.MaximumNArgs(1)}
-	in := &apiv1.ListWarningsRequest{}
+	req := &apiv1.ListWarningsRequest{}
 	received := cmd.Flags().Bool("received", false, "only warnings of other institutions")
 	sent := cmd.Flags().Bool("sent", false, "only your own warnings")
-	cmd.Flags().StringVar(&in.Partner, "partner", "", "only with this `institution`")
-	cmd.Flags().StringSliceVar(&in.States, "state", nil, "only in this `state`: "+strings.Join(partner.WarningStates, ", "))
-	cmd.Flags().Uint64Var(&in.After, "after", 0, "begin after the warning with this `cursor`")
+	cmd.Flags().StringVar(&req.Partner, "partner", "", "only with this `institution`")
+	cmd.Flags().StringSliceVar(&req.States, "state", nil, "only in this `state`: "+strings.Join(partner.WarningStates, ", "))
+	cmd.Flags().Uint64Var(&req.After, "after", 0, "begin after the warning with this `cursor`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			if *received != *sent {
-				in.Direction = direction(*received)
+				req.Direction = direction(*received)
 			}
 			var err error
-			if in.Partner, err = findListedPartner(cmd.Context(), c, in.Partner, func() (bool, error) {
-				matches, err := findWarnings(cmd.Context(), c, &apiv1.ListWarningsRequest{Partner: in.Partner}, "")
+			if req.Partner, err = findListedPartner(cmd.Context(), c, req.Partner, func() (bool, error) {
+				matches, err := findWarnings(cmd.Context(), c, &apiv1.ListWarningsRequest{Partner: req.Partner}, "")
 				return len(matches) > 0, err
 			}); err != nil {
 				return err
@@ -124,7 +124,7 @@ all details.`,
 			if len(args) == 1 {
 				idOrOrder = args[0]
 			}
-			matches, err := findWarnings(cmd.Context(), c, in, idOrOrder)
+			matches, err := findWarnings(cmd.Context(), c, req, idOrOrder)
 			if err != nil {
 				return err
 			}
@@ -145,37 +145,37 @@ all details.`,
 	return cmd
 }
 
-// findWarnings returns the warnings that match the request. If idOrOrder is not empty, it returns
-// only the warning with this id, or the warnings about this order.
-func findWarnings(ctx context.Context, c *client.Client, in *apiv1.ListWarningsRequest, idOrOrder string) (list []*apiv1.OrderWarning, err error) {
+// findWarnings returns the warnings that match req. A non-empty idOrOrder further restricts them to
+// that warning id or order number.
+func findWarnings(ctx context.Context, c *client.Client, req *apiv1.ListWarningsRequest, idOrOrder string) (warnings []*apiv1.OrderWarning, err error) {
 	order := idOrOrder
 	if number, err := client.OrderNumber(idOrOrder); err == nil {
 		order = number
 	}
-	err = c.Warnings(ctx, in, func(w *apiv1.OrderWarning) error {
+	err = c.Warnings(ctx, req, func(w *apiv1.OrderWarning) error {
 		if idOrOrder == "" || w.Id == idOrOrder || slices.Contains(w.Orders, order) {
-			list = append(list, w)
+			warnings = append(warnings, w)
 		}
 		return nil
 	})
-	return list, err
+	return warnings, err
 }
 
-func printWarnings(w io.Writer, list []*apiv1.OrderWarning) {
-	if len(list) == 0 {
+func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
+	if len(warnings) == 0 {
 		fmt.Fprintln(w, "there is no such warning")
 		return
 	}
 	var lines []table.Row
-	for _, warning := range list {
+	for _, warning := range warnings {
 		lines = append(lines, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningState(warning)})
 	}
 	printTable(w, table.Row{"id", "", "partner", "orders", "state"}, lines)
 }
 
-// findWarningID returns the id of a received warning that the user has named by this id or by an order.
-// If the order has no open warning, findWarningID returns the warning that ended last. The node then
-// returns an error that says how that warning ended.
+// findWarningID resolves text, a warning id or an order number, to the id of a received warning. If
+// the order has no open warning, it returns the most recently ended warning, so that the node's
+// error can explain how it ended.
 func findWarningID(ctx context.Context, c *client.Client, text string) (string, error) {
 	matches, err := findWarnings(ctx, c, &apiv1.ListWarningsRequest{Direction: "received"}, text)
 	if err != nil {
@@ -215,25 +215,25 @@ func newWarningDoneCommand() *cobra.Command {
 		Long: `Tell the partner what you did, with the number of a PCAC handling result (risknet codes), or that you found
 nothing wrong (--not-confirmed).`,
 		Example: "  risknet warning done " + exampleHold + " --result 3\n  risknet warning done " + exampleHold + " --not-confirmed", Args: cobra.ExactArgs(1)}
-	in := &apiv1.AnswerWarningRequest{}
-	cmd.Flags().Uint32Var(&in.Result, "result", 0, "the `number` of a handling result (risknet codes)")
+	req := &apiv1.AnswerWarningRequest{}
+	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the `number` of a handling result (risknet codes)")
 	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "you found nothing wrong")
-	cmd.Flags().StringVar(&in.Words, "note", "", "a note for the partner; personal numbers are masked")
+	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the partner; personal numbers are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *notConfirmed == (in.Result != 0) {
+		if *notConfirmed == (req.Result != 0) {
 			return bilingualUsage("请填写处理结果编号（见 risknet codes）；经核实无异常时请使用 --not-confirmed", "result: give the number of a handling result (risknet codes), or --not-confirmed")
 		}
-		if err := validateNote(in.Words); err != nil {
+		if err := validateNote(req.Words); err != nil {
 			return err
 		}
-		if in.Answer = partner.Done; *notConfirmed {
-			in.Answer = partner.NotConfirmed
+		if req.Answer = partner.Done; *notConfirmed {
+			req.Answer = partner.NotConfirmed
 		}
 		return changeWarning(cmd, func(c *client.Client) (w *apiv1.OrderWarning, err error) {
-			if in.Id, err = findWarningID(cmd.Context(), c, args[0]); err != nil {
+			if req.Id, err = findWarningID(cmd.Context(), c, args[0]); err != nil {
 				return nil, err
 			}
-			return c.AnswerWarning(cmd.Context(), in)
+			return c.AnswerWarning(cmd.Context(), req)
 		})
 	}
 	return cmd

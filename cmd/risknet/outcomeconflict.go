@@ -8,35 +8,34 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// An outcome says how a payment ended, such as approved or charged_back. A later outcome replaces an
-// earlier one. If two lines about one payment have the same time or no time, nobody can tell which
-// line is later, because a file can have the newest lines first or last. If such lines contradict
-// each other, none of them is recorded.
+// An outcome says how a payment ended, such as approved or charged_back. Later outcomes replace
+// earlier ones. Files may be sorted in either direction, so two lines about one payment cannot be
+// ordered if their times are equal or missing. If such lines conflict, neither is recorded.
 
-// fileOutcomes has the outcomes in a file. The key is a hash of the payment, the time, and the
-// question that the outcome answers: was the payment authorized, or was it fraud? The hash saves
-// memory, because a file may have millions of lines.
+// fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
+// the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
+// millions of lines.
 type fileOutcomes map[[16]byte]lineOutcome
 
 type lineOutcome struct {
 	result                  string
-	line, contradictingLine int32 // conflict is the first line that contradicts this one; 0 if there is none
+	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
 }
 
-// findContradictions reads the whole file and collects its outcomes, before any of them is sent.
+// findContradictions indexes the whole file before any outcome is sent.
 func (o *outcomeOptions) findContradictions(file io.ReadSeeker) (fileOutcomes, error) {
 	outcomes := fileOutcomes{}
-	lines, err := o.table.openQuietly(file, o.openRows)
+	rows, err := o.table.openQuietly(file, o.openRows)
 	if err != nil {
 		return nil, err
 	}
-	lines.Ahead() // finds out whether dates begin with the day or the month
+	rows.Ahead() // look ahead to detect the order of day and month
 	for {
-		row, err := lines.Next()
+		row, err := rows.Next()
 		if err != nil {
-			break // the second reading reports the error
+			break // the second pass reports the error
 		}
-		if outcome, err := o.readRow(lines.Columns, &row); err == nil {
+		if outcome, err := o.readRow(rows.Columns, &row); err == nil {
 			outcomes.add(outcome, row.Line)
 		}
 	}
@@ -44,32 +43,32 @@ func (o *outcomeOptions) findContradictions(file io.ReadSeeker) (fileOutcomes, e
 	return outcomes, err
 }
 
-// add adds the outcome of a line, and returns the recorded outcome for its key. Outcomes with different times have
-// different keys, so they do not contradict each other.
-func (subject fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (outcome lineOutcome) {
+// add indexes the outcome on a line and returns the entry for its key. Outcomes with different
+// times have different keys, so they never conflict.
+func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineOutcome) {
 	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.EndsAuthorization(o.Result), o.PaidFromMs, "/", o.AtMs)
 	for _, s := range o.Subjects {
 		key = fmt.Append(key, "/", s.Role, s.Kind, s.Value)
 	}
 	hash := sha256.Sum256(key)
 	id := [16]byte(hash[:])
-	outcome, exists := subject[id]
+	entry, exists := outcomes[id]
 	switch {
 	case !exists:
-		outcome = lineOutcome{result: o.Result, line: int32(line)}
-	case outcome.result != o.Result && outcome.contradictingLine == 0:
-		outcome.contradictingLine = int32(line)
+		entry = lineOutcome{result: o.Result, line: int32(line)}
+	case entry.result != o.Result && entry.contradictingLine == 0:
+		entry.contradictingLine = int32(line)
 	default:
-		return outcome
+		return entry
 	}
-	subject[id] = outcome
-	return outcome
+	outcomes[id] = entry
+	return entry
 }
 
-// findConflict returns an error if another line contradicts this one.
-func (s fileOutcomes) findConflict(o *apiv1.PaymentOutcome, line int) error {
-	if outcome := s.add(o, line); outcome.contradictingLine != 0 {
-		return fmt.Errorf("result: lines %d and %d contradict each other about one payment; give each its own time, or leave one out", outcome.line, outcome.contradictingLine)
+// findConflict returns an error if the outcome conflicts with another line.
+func (outcomes fileOutcomes) findConflict(o *apiv1.PaymentOutcome, line int) error {
+	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
+		return fmt.Errorf("result: lines %d and %d contradict each other about one payment; give each its own time, or leave one out", entry.line, entry.contradictingLine)
 	}
 	return nil
 }

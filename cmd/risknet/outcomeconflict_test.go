@@ -27,9 +27,9 @@ func TestContradictingOutcomesAreBothRefused(t *testing.T) {
 		if err := os.WriteFile(path, []byte(test.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for _, from := range []string{path, "-"} {
-			if got := refusedLines(t, from, test.text); got != test.refused {
-				t.Errorf("%s, from %s: lines %q are refused, want %q", name, from, got, test.refused)
+		for _, source := range []string{path, "-"} {
+			if got := refusedLines(t, source, test.text); got != test.refused {
+				t.Errorf("%s, from %s: got refused lines %q, want %q", name, source, got, test.refused)
 			}
 		}
 	}

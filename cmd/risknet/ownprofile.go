@@ -13,8 +13,8 @@ import (
 // warnedOfCertificate prevents a second warning if a command connects twice.
 var warnedOfCertificate sync.Once
 
-// loadProfile reads the profile that the flags name. It returns an error if the certificate of the
-// profile has expired.
+// loadProfile loads the profile given by --profile. It fails if the profile's certificate has
+// expired.
 func loadProfile(cmd *cobra.Command) (*client.Profile, error) {
 	path, _ := cmd.Flags().GetString("profile")
 	if path == "" {
@@ -27,9 +27,8 @@ func loadProfile(cmd *cobra.Command) (*client.Profile, error) {
 	return profile, verifyCertificateTime(cmd, profile)
 }
 
-// verifyCertificateTime returns an error if the certificate of the profile has expired, and prints
-// a warning if it expires soon. It ignores other errors in the files of the profile, because they
-// are reported when a file is used.
+// verifyCertificateTime fails if the profile's certificate has expired, and warns if it expires
+// soon. Other problems with the profile's files are reported when the files are used.
 func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 	certErr, ok := errors.AsType[*client.CertificateError](p.CheckCertificate(time.Now()))
 	switch {
@@ -42,8 +41,8 @@ func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 	return nil
 }
 
-// verifyNetwork returns an error if the author would sign commands for a network that is not the
-// network of the profile. Two networks can have the same name and the same CA.
-func verifyNetwork(c *client.Client, a *client.Author) error {
-	return c.OwnNetwork(a.Network)
+// verifyNetwork returns an error if the author would sign for a different network than the
+// profile's. The name and the CA are not enough to identify a network.
+func verifyNetwork(c *client.Client, author *client.Author) error {
+	return c.OwnNetwork(author.Network)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// issueOldCertificate is the command `issued DAYS OUT` of the test scripts. It makes a certificate for the program of
-// member-1, dated as if the CA had issued it the given number of days ago.
+// issueOldCertificate implements the script command `issued DAYS OUT`. It issues a certificate for
+// member-1, backdated by DAYS days.
 func issueOldCertificate() {
 	days, err := strconv.Atoi(os.Args[1])
 	o := issueOptions{ca: "net/ca.pem", caKey: "net/ca.key", out: os.Args[2],

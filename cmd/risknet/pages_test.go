@@ -9,17 +9,18 @@ import (
 	"testing"
 )
 
-// inlineCommand matches a command in a sentence or table of a page. Other tests run the commands in blocks.
+// inlineCommand matches a command in the running text or a table of a page. Other tests cover code
+// blocks.
 var inlineCommand = regexp.MustCompile("`risknet ([^`\n]+)`")
 
-func TestCommandsThatPagesNameExist(t *testing.T) {
+func TestCommandsMentionedInDocsExist(t *testing.T) {
 	var pages []string
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/tutorials/*.md"} {
-		found, err := filepath.Glob("../../" + pattern)
+		matches, err := filepath.Glob("../../" + pattern)
 		if err != nil {
 			t.Fatal(err)
 		}
-		pages = append(pages, found...)
+		pages = append(pages, matches...)
 	}
 	count := 0
 	for _, page := range pages {
@@ -29,8 +30,8 @@ func TestCommandsThatPagesNameExist(t *testing.T) {
 		}
 		for _, match := range inlineCommand.FindAllStringSubmatch(string(text), -1) {
 			count++
-			if mistake := findMistake(strings.Fields(match[1])); mistake != "" {
-				t.Errorf("%s names `risknet %s`: %s", page, match[1], mistake)
+			if problem := findUnknownWord(strings.Fields(match[1])); problem != "" {
+				t.Errorf("%s names `risknet %s`: %s", page, match[1], problem)
 			}
 		}
 	}
@@ -39,9 +40,9 @@ func TestCommandsThatPagesNameExist(t *testing.T) {
 	}
 }
 
-// findMistake returns a text about the first word of a command line that the program does not know. The text is empty
-// if the program knows all words.
-func findMistake(words []string) string {
+// findUnknownWord describes the first unknown command, verb or flag in a command line. It returns
+// "" if there is none.
+func findUnknownWord(words []string) string {
 	cmd, rest, err := newRootCommand().Find(words)
 	if err != nil {
 		return err.Error()

@@ -17,18 +17,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// partnerNames finds a partner (another institution of the network) by the names that people use.
+// partnerNames resolves user input to the name of a partner, that is, another institution in the
+// network.
 type partnerNames struct {
 	institutions []string                      // names of the institutions in the network
-	directory    func() *risk.InstitutionCodes // codes and other names of institutions; read once, when it is needed
-	departures   map[string]string             // suspended or exited, by the name of such an institution
+	directory    func() *risk.InstitutionCodes // aliases and codes; loaded on first use
+	departures   map[string]string             // "suspended" or "exited", by institution
 }
 
 func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, error) {
 	partners, err := c.Partners(ctx)
 	names := &partnerNames{departures: map[string]string{}, directory: sync.OnceValue(func() *risk.InstitutionCodes {
 		directory, err := c.InstitutionCodes(ctx)
-		if err != nil { // institutions can still be found by their names in the network
+		if err != nil { // fall back to the names in the network
 			return &risk.InstitutionCodes{}
 		}
 		return directory
@@ -40,38 +41,37 @@ func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, erro
 	return names, err
 }
 
-// find returns the name of an institution as the network writes it. The text can be this name in small or capital
-// letters, a name or code of the institution in the directory of institution codes, or a part of a name that no other
-// institution has. If no institution fits, find returns an empty text.
+// find returns the canonical name of the institution that text refers to, or "" if there is none.
+// The text may be the name in any letter case, an alias or code from the directory, or a unique
+// substring of these.
 func (n *partnerNames) find(text string) (string, error) {
 	if slices.Contains(n.institutions, text) {
 		return text, nil
 	}
-	wanted := foldInstitutionName(text)
-	findMatches := func(isMatch func(name string) bool) (found []string) {
+	folded := foldInstitutionName(text)
+	findMatches := func(isMatch func(name string) bool) (matches []string) {
 		otherNames := client.OtherInstitutionNames(n.directory(), n.institutions)
 		for _, institution := range n.institutions {
 			if slices.ContainsFunc(append(otherNames[institution], institution), func(name string) bool { return isMatch(foldInstitutionName(name)) }) {
-				found = append(found, institution)
+				matches = append(matches, institution)
 			}
 		}
-		return found
+		return matches
 	}
-	found := findMatches(func(name string) bool { return name == wanted })
-	if len(found) == 0 && utf8.RuneCountInString(wanted) > 1 {
-		found = findMatches(func(name string) bool { return strings.Contains(name, wanted) })
+	matches := findMatches(func(name string) bool { return name == folded })
+	if len(matches) == 0 && utf8.RuneCountInString(folded) > 1 {
+		matches = findMatches(func(name string) bool { return strings.Contains(name, folded) })
 	}
-	switch len(found) {
+	switch len(matches) {
 	case 0:
 		return "", nil
 	case 1:
-		return found[0], nil
+		return matches[0], nil
 	}
-	return "", bilingual.Errorf("有 %[2]d 家机构的名称包含 %[1]q，请写明是哪一家，例如 %[3]s 或 %[4]s", "partner: %q is in the names of %d institutions; name one of them, such as %s or %s", text, len(found), found[0], found[1])
+	return "", bilingual.Errorf("有 %[2]d 家机构的名称包含 %[1]q，请写明是哪一家，例如 %[3]s 或 %[4]s", "partner: %q is in the names of %d institutions; name one of them, such as %s or %s", text, len(matches), matches[0], matches[1])
 }
 
-// noteDeparture warns if an institution is suspended or has left, so that nobody waits for its answer in vain. It warns
-// only once of each institution.
+// noteDeparture warns, once per institution, that it is suspended or has left and may never answer.
 func (n *partnerNames) noteDeparture(cmd *cobra.Command, institution string) {
 	if stage := n.departures[institution]; stage != "" {
 		text := explain.Departure(oneLine(institution), stage)
@@ -80,20 +80,20 @@ func (n *partnerNames) noteDeparture(cmd *cobra.Command, institution string) {
 	}
 }
 
-// unknownError returns the error for a text that fits no institution.
+// unknownError returns the error for a name that matches no institution.
 func (n *partnerNames) unknownError(text string) error {
 	const maxNames = 20
 	return bilingual.Errorf("没有名为 %q 的其他机构；可选择的机构：%s", "partner: no other institution here is called %q; these have a node: %s", text, cmp.Or(strings.Join(n.institutions[:min(len(n.institutions), maxNames)], ", "), "none"))
 }
 
-// foldInstitutionName returns a name without differences of capital letters, width and outer spaces.
+// foldInstitutionName normalizes letter case, character width and surrounding spaces.
 func foldInstitutionName(name string) string {
 	return strings.ToLower(strings.TrimSpace(norm.NFKC.String(name)))
 }
 
-// findPartner returns the name of an institution as the network writes it; see [partnerNames.find]. If the text fits no
-// institution, findPartner returns the text unchanged, and the node will return an error. findPartner warns if the
-// institution is suspended or has left.
+// findPartner returns an institution's canonical name; see [partnerNames.find]. Unmatched text is
+// returned unchanged for the node to reject. findPartner warns if the institution is suspended or
+// has left.
 func findPartner(cmd *cobra.Command, c *client.Client, text string) (string, error) {
 	names, err := newPartnerNames(cmd.Context(), c)
 	if err != nil {
@@ -104,11 +104,10 @@ func findPartner(cmd *cobra.Command, c *client.Client, text string) (string, err
 	return cmp.Or(name, text), err
 }
 
-// findListedPartner returns the name of the institution whose holds or order warnings the user wants to
-// list. If the network has no institution with this name, but there are holds or warnings with it,
-// the institution has left the network, and findListedPartner still returns the name. Without such
-// holds or warnings, findListedPartner returns an error.
-func findListedPartner(ctx context.Context, c *client.Client, name string, hasAny func() (bool, error)) (string, error) {
+// findListedPartner resolves the --partner filter of a list of holds or warnings. An unknown name
+// is accepted if hasRecords finds records for it, because the institution may have left the
+// network.
+func findListedPartner(ctx context.Context, c *client.Client, name string, hasRecords func() (bool, error)) (string, error) {
 	if name == "" {
 		return "", nil
 	}
@@ -116,10 +115,10 @@ func findListedPartner(ctx context.Context, c *client.Client, name string, hasAn
 	if err != nil {
 		return "", err
 	}
-	if found, err := names.find(name); found != "" || err != nil {
-		return found, err
+	if canonical, err := names.find(name); canonical != "" || err != nil {
+		return canonical, err
 	}
-	if exists, err := hasAny(); exists || err != nil {
+	if exists, err := hasRecords(); exists || err != nil {
 		return name, err
 	}
 	return "", names.unknownError(name)

@@ -20,10 +20,10 @@ func TestPartnerIsFoundByItsNamesAndCodes(t *testing.T) {
 		"elsewhere": "", "48023000": "", "联x": "", "嘉": "",
 	} {
 		if got, err := names.find(text); got != want || err != nil {
-			t.Errorf("%q is %q (%v), want %q", text, got, err, want)
+			t.Errorf("%q: got %q (%v), want %q", text, got, err, want)
 		}
 	}
 	if _, err := names.find("member"); err == nil || !strings.Contains(err.Error(), `"member" is in the names of 2 institutions`) {
-		t.Errorf("an ambiguous part of a name: %v", err)
+		t.Errorf("got %v, want an error for an ambiguous name", err)
 	}
 }

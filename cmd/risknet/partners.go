@@ -48,11 +48,11 @@ type acceptanceJSON struct {
 	At       string `json:"at"`
 }
 
-func partnerOf(p *apiv1.Partner) partnerJSON {
-	record := func(r *apiv1.PartnerRecord) partnerRecordJSON {
+func newPartnerJSON(p *apiv1.Partner) partnerJSON {
+	newRecord := func(r *apiv1.PartnerRecord) partnerRecordJSON {
 		return partnerRecordJSON{r.GetHolds(), r.GetOpen(), r.GetRight(), r.GetWrong(), r.GetNotTheirs(), r.GetTooLate(), r.GetExpired(), r.GetWarnings(), r.GetConfirmed(), r.GetNotConfirmed(), r.GetUnanswered(), r.GetWithdrawn()}
 	}
-	out := partnerJSON{Institution: p.Institution, Received: record(p.Received), Sent: record(p.Sent), Accepted: []acceptanceJSON{}, Departure: p.Departure}
+	out := partnerJSON{Institution: p.Institution, Received: newRecord(p.Received), Sent: newRecord(p.Sent), Accepted: []acceptanceJSON{}, Departure: p.Departure}
 	for _, a := range p.Acceptances {
 		out.Accepted = append(out.Accepted, acceptanceJSON{a.Currency, a.Amount, a.Hours, a.By, timeText(a.AtMs)})
 	}
@@ -60,11 +60,11 @@ func partnerOf(p *apiv1.Partner) partnerJSON {
 }
 
 func (p partnerJSON) acceptanceText() string {
-	var all []string
+	var texts []string
 	for _, a := range p.Accepted {
-		all = append(all, fmt.Sprintf("up to %s for %s", partner.Amount(a.Amount, a.Currency), countText(int(a.Hours), "hour")))
+		texts = append(texts, fmt.Sprintf("up to %s for %s", partner.Amount(a.Amount, a.Currency), countText(int(a.Hours), "hour")))
 	}
-	return strings.Join(all, ", ")
+	return strings.Join(texts, ", ")
 }
 
 func newPartnerListCommand() *cobra.Command {
@@ -81,13 +81,13 @@ far as they are kept:
   expired       the money was held until the end of the hold`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {
-				found, err := c.Partners(cmd.Context())
+				partners, err := c.Partners(cmd.Context())
 				if err != nil {
 					return err
 				}
 				list := []partnerJSON{}
-				for _, p := range found {
-					list = append(list, partnerOf(p))
+				for _, p := range partners {
+					list = append(list, newPartnerJSON(p))
 				}
 				return emit(cmd, list, func(w io.Writer) { printPartners(w, list) })
 			})
@@ -108,32 +108,32 @@ func printPartners(w io.Writer, list []partnerJSON) {
 	}
 }
 
-// String returns the number of holds and warnings, and the number for each way in which they ended.
+// String summarizes the holds and warnings by outcome.
 func (r partnerRecordJSON) String() string {
 	if r.Holds+r.Warnings == 0 {
 		return "nothing yet"
 	}
 	withCounts := func(total string, parts ...any) string {
-		var all []string
+		var texts []string
 		for i := 0; i < len(parts); i += 2 {
 			if n := parts[i].(uint32); n > 0 {
-				all = append(all, fmt.Sprint(n, " ", parts[i+1]))
+				texts = append(texts, fmt.Sprint(n, " ", parts[i+1]))
 			}
 		}
-		if len(all) == 0 {
+		if len(texts) == 0 {
 			return total
 		}
-		return total + " (" + strings.Join(all, ", ") + ")"
+		return total + " (" + strings.Join(texts, ", ") + ")"
 	}
-	var all []string
+	var texts []string
 	if r.Holds > 0 {
-		all = append(all, withCounts(countText(int(r.Holds), "hold"), r.Open, "open", r.Right, "right", r.Wrong, "wrong", r.NotTheirs, "not theirs", r.TooLate, "too late",
+		texts = append(texts, withCounts(countText(int(r.Holds), "hold"), r.Open, "open", r.Right, "right", r.Wrong, "wrong", r.NotTheirs, "not theirs", r.TooLate, "too late",
 			r.Unanswered, "unanswered", r.Withdrawn, "withdrawn", r.Expired, "expired"))
 	}
 	if r.Warnings > 0 {
-		all = append(all, withCounts(countText(int(r.Warnings), "warning"), r.Confirmed, "confirmed", r.NotConfirmed, "not confirmed"))
+		texts = append(texts, withCounts(countText(int(r.Warnings), "warning"), r.Confirmed, "confirmed", r.NotConfirmed, "not confirmed"))
 	}
-	return strings.Join(all, ", ")
+	return strings.Join(texts, ", ")
 }
 
 func newPartnerAcceptCommand() *cobra.Command {
@@ -170,7 +170,7 @@ from now on.`,
 			if err != nil {
 				return err
 			}
-			out := partnerOf(p)
+			out := newPartnerJSON(p)
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Accepted) == 0 {
 					fmt.Fprintf(w, "a person decides about each hold of %s\n", out.Institution)
@@ -183,7 +183,6 @@ from now on.`,
 	return cmd
 }
 
-// requireFlags marks flags that have to be given.
 func requireFlags(cmd *cobra.Command, names ...string) {
 	for _, name := range names {
 		_ = cmd.MarkFlagRequired(name)

@@ -32,7 +32,7 @@ type permitJSON struct {
 	Reason   string   `json:"reason,omitempty"`
 	NextStep string   `json:"way_out,omitempty"`
 
-	lastDay string // last day of the permission, in the time zone of this computer
+	lastDay string // in the local time zone
 }
 
 type productJSON struct {
@@ -84,15 +84,15 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 				out.Products = append(out.Products, productJSON{p.Id, p.Name, p.NameZh})
 			}
 			for _, p := range list.Permits {
-				out.Permits = append(out.Permits, permitOf(p))
+				out.Permits = append(out.Permits, newPermitJSON(p))
 			}
-			requests, err := openRequests(cmd, c)
+			requests, err := loadPendingRequests(cmd, c)
 			if err != nil {
 				note(cmd, "warning: open requests are not shown: %v", err)
 			}
 			for _, request := range requests {
 				if (*product == "" || request.Product == *product) && (code == "" || request.Acquirer == code) {
-					out.Waiting = append(out.Waiting, openRequestOf(&request))
+					out.Waiting = append(out.Waiting, newOpenRequestJSON(&request))
 				}
 			}
 			return emit(cmd, out, out.print)
@@ -101,9 +101,9 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 	return cmd
 }
 
-// openRequests returns the requests for products that the hub has not answered yet. The hub gets
-// all of them, and a member only its own.
-func openRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit, error) {
+// loadPendingRequests returns the product requests that the hub has not answered. The hub sees all
+// of them; a member sees only its own.
+func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit, error) {
 	switch c.Profile().Role() {
 	case node.RoleHub:
 		return c.WaitingPermits(cmd.Context())
@@ -113,7 +113,7 @@ func openRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit,
 	return nil, nil
 }
 
-func permitOf(p *apiv1.Permit) permitJSON {
+func newPermitJSON(p *apiv1.Permit) permitJSON {
 	out := permitJSON{Product: p.Product, Acquirer: p.Acquirer, Names: p.Names, State: p.State, Since: timeText(p.SinceMs), Until: timeText(p.UntilMs), Reason: p.Reason, NextStep: p.WayOut}
 	if p.UntilMs != 0 {
 		out.lastDay = client.LastDay(p.UntilMs)
@@ -121,10 +121,10 @@ func permitOf(p *apiv1.Permit) permitJSON {
 	return out
 }
 
-func openRequestOf(w *client.WaitingPermit) openRequestJSON {
-	out := openRequestJSON{Product: w.Product, Acquirer: w.Acquirer, From: w.Institution, At: timeText(w.At)}
-	if w.Err != nil {
-		out.Error = w.Err.Error()
+func newOpenRequestJSON(request *client.WaitingPermit) openRequestJSON {
+	out := openRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: timeText(request.At)}
+	if request.Err != nil {
+		out.Error = request.Err.Error()
 	}
 	return out
 }
@@ -148,8 +148,7 @@ func (out *permitsJSON) print(w io.Writer) {
 	}
 }
 
-// findAcquirer returns the institution code of an acquirer, which the user has named by this code
-// or by another name.
+// findAcquirer resolves an acquirer's code or alias to its institution code.
 func findAcquirer(cmd *cobra.Command, c *client.Client, name string) (string, error) {
 	directory, err := c.InstitutionCodes(cmd.Context())
 	if err != nil {
@@ -235,8 +234,8 @@ type permitChangeJSON struct {
 	NextStep string `json:"way_out,omitempty"`
 }
 
-// decidePermits makes the same change for every product and every acquirer. They are in one
-// command, so the network accepts all changes or none.
+// decidePermits applies the same change to every combination of product and acquirer. It sends a
+// single command, so the changes are atomic.
 func decidePermits(cmd *cobra.Command, products, acquirers []string, template risk.PermitChange) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var changes []risk.PermitChange
@@ -259,7 +258,7 @@ func decidePermits(cmd *cobra.Command, products, acquirers []string, template ri
 }
 
 func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, changes []risk.PermitChange) error {
-	shortened := findShortened(cmd.Context(), c, changes)
+	shortened := findShortenedPermits(cmd.Context(), c, changes)
 	receipt, err := client.ChangePermits(cmd.Context(), c, signer, changes...)
 	if receipt == nil || receipt.Result != risk.Accepted.String() {
 		return err
@@ -294,9 +293,9 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 	})
 }
 
-// findShortened returns the present permissions that the changes would end earlier. The user gets a warning about
-// these permissions, because payments to all merchants of the acquirer may then be stopped earlier.
-func findShortened(ctx context.Context, c *client.Client, changes []risk.PermitChange) (former []*apiv1.Permit) {
+// findShortenedPermits returns the existing permits that the changes would cut short. This deserves
+// a warning, because it can stop payments to all of an acquirer's merchants.
+func findShortenedPermits(ctx context.Context, c *client.Client, changes []risk.PermitChange) (shortened []*apiv1.Permit) {
 	for _, change := range changes {
 		if change.Act != risk.GrantPermit {
 			continue
@@ -307,11 +306,11 @@ func findShortened(ctx context.Context, c *client.Client, changes []risk.PermitC
 		}
 		for _, p := range list.Permits {
 			if p.State == risk.PermitGranted.String() && p.UntilMs > change.Until {
-				former = append(former, p)
+				shortened = append(shortened, p)
 			}
 		}
 	}
-	return former
+	return shortened
 }
 
 func newPermitGrantCommand() *cobra.Command {
@@ -335,7 +334,7 @@ JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 	return cmd
 }
 
-// addReasonFlag adds the flag --reason. The reason must be in a fixed list.
+// addReasonFlag adds --reason, which takes one of a fixed set of values.
 func addReasonFlag(cmd *cobra.Command) *string {
 	var names []string
 	for _, r := range risk.PermitReasons() {
@@ -457,7 +456,7 @@ granted, unknown_acquirer, retired_acquirer, none, refused, revoked, expired or 
 			out := permitCheckJSON{answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer, timeText(answer.UntilMs), answer.Advice, answer.Size}
 			return emit(cmd, out, func(w io.Writer) {
 				text := out.Text
-				if out.Until != "" { // the node does not know the time zone of this computer
+				if out.Until != "" { // show the date in the local time zone
 					text = strings.ReplaceAll(text, out.Until, client.LastDay(answer.UntilMs))
 				}
 				fmt.Fprintf(w, "%s: %s\n", map[bool]string{true: "yes", false: "no"}[out.Allowed], text)

@@ -9,59 +9,57 @@ import (
 	"unicode/utf8"
 )
 
-// escapingWriter writes all output of commands. Other institutions have written much of it, and a
-// terminal obeys control characters: with them, a note could hide a line, or change the title or
-// the clipboard. So escapingWriter replaces control characters by escapes as in JSON, such as
-// \u001b. A JSON document keeps its meaning with these escapes. The colours that this program
-// itself writes are not escaped; see [colourMark].
+// escapingWriter filters all command output. Much of the output comes from other institutions, and
+// control characters in it could hide a line or change the terminal's title or clipboard. The
+// writer replaces them with JSON-style escapes such as \u001b, which keeps JSON output valid. The
+// program's colour codes pass through; see [colourMark].
 type escapingWriter struct {
-	out        io.Writer
-	mu         sync.Mutex
-	unfinished []byte // unfinished character or colour from the last call of Write
+	out     io.Writer
+	mu      sync.Mutex
+	pending []byte // incomplete character or colour code from the last Write
 }
 
-// colourMark is a random number that this program adds to each of its colours. escapingWriter
-// removes the mark and lets the colour pass. Nobody else knows the number, so all other colours are
-// escaped.
+// colourMark is a random suffix that this program appends to its colour codes. escapingWriter
+// strips the mark and passes the code through. Others cannot guess the mark, so their colour codes
+// are escaped.
 var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
 // colourBytes is the length of a colour with its mark, such as ESC [ 32 ;123456789 m.
 const colourBytes = 4 + 11
 
-// Write escapes and writes a text. It may keep an unfinished character or colour at the end until
-// the next call, but also counts these bytes as written.
-func (p *escapingWriter) Write(text []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.unfinished) == 0 && printablePrefix(text) == len(text) {
-		return p.out.Write(text)
+// Write escapes and writes text. A trailing incomplete character or colour code is buffered until
+// the next call, but still counts as written.
+func (w *escapingWriter) Write(text []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.pending) == 0 && printablePrefix(text) == len(text) {
+		return w.out.Write(text)
 	}
-	all := text
-	if len(p.unfinished) > 0 {
-		all = append(p.unfinished, text...)
+	input := text
+	if len(w.pending) > 0 {
+		input = append(w.pending, text...)
 	}
-	out := make([]byte, 0, len(all)+64)
-	out, all = escape(out, all, false)
-	p.unfinished = bytes.Clone(all)
-	if _, err := p.out.Write(out); err != nil {
+	out := make([]byte, 0, len(input)+64)
+	out, input = escape(out, input, false)
+	w.pending = bytes.Clone(input)
+	if _, err := w.out.Write(out); err != nil {
 		return 0, err
 	}
 	return len(text), nil
 }
 
-// Close writes the unfinished character or colour that Write has kept.
-func (p *escapingWriter) Close() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	out, _ := escape(nil, p.unfinished, true)
-	p.unfinished = nil
-	_, err := p.out.Write(out)
+// Close flushes any buffered bytes.
+func (w *escapingWriter) Close() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	out, _ := escape(nil, w.pending, true)
+	w.pending = nil
+	_, err := w.out.Write(out)
 	return err
 }
 
-// escape appends text to out, with escapes for the characters that a terminal obeys. If isLast is
-// false, it does not append an unfinished character or colour at the end of text, but returns it as
-// the second result.
+// escape appends the escaped form of text to out. Unless isLast is true, a trailing incomplete
+// character or colour code is left over and returned as the second result.
 func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	for len(text) > 0 {
 		n := printablePrefix(text)
@@ -69,8 +67,8 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 		if len(text) == 0 {
 			break
 		}
-		if colour := colourLength(text); colour > 0 {
-			out, text = append(append(out, text[:colour]...), 'm'), text[colour+len(colourMark):]
+		if colourLen := colourLength(text); colourLen > 0 {
+			out, text = append(append(out, text[:colourLen]...), 'm'), text[colourLen+len(colourMark):]
 			continue
 		}
 		if !isLast && (text[0] == 0x1b && len(text) < colourBytes || text[0] == '\r' && len(text) == 1 || !utf8.FullRune(text)) {
@@ -82,7 +80,7 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 			out = append(out, '\r')
 		case isControl(r):
 			out = fmt.Appendf(out, `\u%04x`, r)
-		default: // a byte that is not valid UTF-8 becomes the character U+FFFD
+		default: // invalid UTF-8 becomes U+FFFD
 			out = utf8.AppendRune(out, r)
 		}
 		text = text[size:]
@@ -90,7 +88,7 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	return out, nil
 }
 
-// printablePrefix returns the number of bytes at the beginning of the text that need no escape.
+// printablePrefix returns the length of the leading run of printable ASCII in text.
 func printablePrefix(text []byte) int {
 	for i, c := range text {
 		if c < ' ' && c != '\n' && c != '\t' || c >= 0x7f {
@@ -100,19 +98,19 @@ func printablePrefix(text []byte) int {
 	return len(text)
 }
 
-// isControl reports whether a terminal obeys a character instead of showing it. These are control
-// characters, line separators, and characters that change the direction of text.
+// isControl reports whether a terminal would interpret r rather than display it. That covers
+// control characters, line separators and bidirectional overrides.
 func isControl(r rune) bool {
 	return r < ' ' && r != '\n' && r != '\t' || 0x7f <= r && r < 0xa0 ||
 		0x2028 <= r && r <= 0x202e || 0x2066 <= r && r <= 0x2069
 }
 
-// If the text begins with a colour of this program, colourLength returns the length of the colour
-// before its mark, and otherwise 0.
+// colourLength returns the length of the marked colour code at the start of text, excluding the
+// mark. It returns 0 if there is none.
 func colourLength(text []byte) int {
 	if text[0] != 0x1b {
 		return 0
 	}
-	at := bytes.Index(text[:min(len(text), colourBytes)], []byte(colourMark))
-	return max(at, 0)
+	index := bytes.Index(text[:min(len(text), colourBytes)], []byte(colourMark))
+	return max(index, 0)
 }

@@ -19,7 +19,7 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 		"\x1b[32" + colourMark + "ok\x1b[0" + colourMark + "!": "\x1b[32mok\x1b[0m!",
 		"\x1b": `\u001b`,
 	} {
-		for _, size := range []int{1, 2, 3, 7, 1000} { // writes may end anywhere
+		for _, size := range []int{1, 2, 3, 7, 1000} { // a write may end at any byte
 			var out bytes.Buffer
 			writer := &escapingWriter{out: &out}
 			for rest := []byte(text); len(rest) > 0; rest = rest[min(size, len(rest)):] {
@@ -28,7 +28,7 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 				}
 			}
 			if err := writer.Close(); err != nil || out.String() != want {
-				t.Errorf("%q in pieces of %d gives %q, want %q (%v)", text, size, &out, want, err)
+				t.Errorf("%q in chunks of %d: got %q, want %q (%v)", text, size, &out, want, err)
 			}
 		}
 	}

@@ -11,14 +11,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithFormerPolicy is the first protocol in which the network keeps the previous sharing
-// policy, so that the hub can bring it back.
-const firstProtocolWithFormerPolicy = 8
+// firstProtocolWithPolicyRollback is the first protocol that retains the previous sharing policy.
+const firstProtocolWithPolicyRollback = 8
 
 type policyRollbackJSON struct {
 	Version   uint32 `json:"version"`
 	TakenBack uint32 `json:"taken_back"`
-	Like      uint32 `json:"like"` // version of the earlier policy whose numbers are in force again
+	Like      uint32 `json:"like"` // version of the policy that was restored
 	Size      uint64 `json:"size"`
 }
 
@@ -37,7 +36,7 @@ JSON: {"version","taken_back","like","size"}: like is the earlier policy that ha
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			if err := requireProtocol(cmd, c, firstProtocolWithFormerPolicy, "put the earlier numbers in force with risknet policy set"); err != nil {
+			if err := requireProtocol(cmd, c, firstProtocolWithPolicyRollback, "put the earlier numbers in force with risknet policy set"); err != nil {
 				return err
 			}
 			active, previous, err := c.Policies(cmd.Context())
@@ -64,9 +63,8 @@ JSON: {"version","taken_back","like","size"}: like is the earlier policy that ha
 	return cmd
 }
 
-// validateRollback returns an error if the network would refuse the rollback. After another
-// rollback, it also returns an error unless --from is given, because a second rollback would undo
-// the first one.
+// validateRollback returns an error if the network would refuse the rollback. It also requires
+// --from for a second consecutive rollback, which would undo the first.
 func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uint32, hasFromFlag bool) error {
 	switch {
 	case hasFromFlag && from != active.Version:

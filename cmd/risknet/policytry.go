@@ -32,29 +32,29 @@ JSON: as rules try, and "unknown", the payments for which it is not known.`,
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		in := &apiv1.TryRulesRequest{Examples: *examples}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
+		req := &apiv1.TryRulesRequest{Examples: *examples}
+		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
-		if in.Seconds, err = secondsWithin(*within); err != nil {
+		if req.Seconds, err = parseWithinFlag(*within); err != nil {
 			return err
 		}
 		policy, err := readPolicy(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		in.Policy = policy.Encode()
+		req.Policy = policy.Encode()
 		return withNode(cmd, func(c *client.Client) error {
 			active, err := c.Policy(cmd.Context())
 			if err != nil {
 				return err
 			}
 			notePolicy(cmd, active, policy)
-			result, err := c.AskTrial(cmd.Context(), in)
+			result, err := c.AskTrial(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
-			out := trialOf(result)
+			out := newTrialJSON(result)
 			return emit(cmd, out, func(w io.Writer) { out.print(w) })
 		})
 	}

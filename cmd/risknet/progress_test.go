@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// After an import has read its file, it can still take long, because it may have to lift a million listings.
+// An import can continue long after it has read its file, for example to lift a million listings.
 func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	if isTerminal(os.Stderr) {
 		t.Skip("stderr is a terminal and gets a bar")
@@ -23,7 +23,7 @@ func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	m.start, m.lastShown = m.start.Add(-2*lineEvery), m.lastShown.Add(-2*lineEvery)
 	update(50)
 	if got := output.String(); !strings.Contains(got, "lift: 50, ") || !strings.Contains(got, "25%, 30s left") {
-		t.Errorf("the progress is %q", got)
+		t.Errorf("got progress %q", got)
 	}
 }
 
@@ -32,7 +32,7 @@ func TestProgressBarIsHiddenDuringAQuestion(t *testing.T) {
 	bar := showBar(&screen, "import", 10)
 	restore := hideBar()
 	length := screen.Len()
-	hideBar()() // a note during the question does not show the bar again
+	hideBar()() // a nested hide must not restore the bar
 	if bar.IsStarted() || screen.Len() != length {
 		t.Errorf("the bar writes while it is hidden: %q", screen.String()[length:])
 	}

@@ -9,12 +9,12 @@ import (
 
 const readme = "../../README.md"
 
-// readmeCommands has each block of commands in the README. TestReadmeGuide runs the first block, and .ci/run runs the
-// second.
+// readmeCommands lists the README's code blocks. TestReadmeGuide runs the first, and .ci/run runs
+// the second.
 var readmeCommands = []string{"go run ./cmd/risknet demo\n", "go test ./...\n"}
 
 func TestReadmeIsShort(t *testing.T) {
-	for _, path := range []string{readme, inChinese(readme)} {
+	for _, path := range []string{readme, chinesePagePath(readme)} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -36,23 +36,23 @@ func TestReadmeGuide(t *testing.T) {
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}
-	output, links := "", 0
+	output, linkCount := "", 0
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		output += lines.Text() + "\n"
 		if !strings.Contains(lines.Text(), ": http://127.0.0.1:") {
 			continue
 		}
-		if links++; links == 3 {
+		if linkCount++; linkCount == 3 {
 			fmt.Printf("the demo of the README was up after %s\n", time.Since(start).Round(time.Second))
 			if err := syscall.Kill(-command.Process.Pid, syscall.SIGINT); err != nil {
 				t.Error(err)
 			}
 		}
 	}
-	// After Ctrl-C, `go run` itself always fails. If the program has failed too, its exit status is
-	// in the output.
+	// `go run` always fails after Ctrl-C. If the program itself also failed, its exit status
+	// appears on standard error.
 	err = command.Wait()
-	if links != 3 || strings.Contains(stderr.String(), "exit status") {
-		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, links, output, stderr.String())
+	if linkCount != 3 || strings.Contains(stderr.String(), "exit status") {
+		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, linkCount, output, stderr.String())
 	}
 }

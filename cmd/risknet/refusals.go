@@ -13,22 +13,21 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refusalsJSON has the number of payments that one rule has refused, or listings with one code, and
-// how they ended.
+// refusalsJSON counts the payments refused by one rule or listing code, along with their outcomes.
 type refusalsJSON struct {
 	Rule string `json:"rule,omitempty"`
-	Code uint32 `json:"code,omitempty"` // of listings
+	Code uint32 `json:"code,omitempty"` // listing code
 	countJSON
 	Fraud countJSON `json:"fraud"`
 	Good  countJSON `json:"good"`
-	// FraudPercent is the interval for the share of fraud among the payments whose end is known. It
-	// is left out if too few ends are known.
+	// FraudPercent is the estimated range of the fraud rate among payments with a known outcome. It
+	// is omitted if too few outcomes are known.
 	FraudPercent []int `json:"fraud_percent,omitempty"`
 
 	row *apiv1.Refusals
 }
 
-// networkRefusalsJSON has the sums of all members. The hub's nodes ask each member once a day.
+// networkRefusalsJSON holds the totals across all members. The hub's nodes collect them once a day.
 type networkRefusalsJSON struct {
 	coverageJSON
 	Refusals []refusalsJSON `json:"refusals"`
@@ -36,47 +35,47 @@ type networkRefusalsJSON struct {
 	result *apiv1.RefusalsResult
 }
 
-func refusalsOf(rows []*apiv1.Refusals) []refusalsJSON {
+func newRefusalsList(rows []*apiv1.Refusals) []refusalsJSON {
 	list := []refusalsJSON{}
 	for _, r := range rows {
-		list = append(list, *refusalsRow(r))
+		list = append(list, *newRefusalsJSON(r))
 	}
 	return list
 }
 
-// refusalsRow returns nil if there is no row.
-func refusalsRow(r *apiv1.Refusals) *refusalsJSON {
+// newRefusalsJSON returns nil if r is nil.
+func newRefusalsJSON(r *apiv1.Refusals) *refusalsJSON {
 	if r == nil {
 		return nil
 	}
-	row := &refusalsJSON{Rule: r.Rule, Code: r.Code, countJSON: countOf(r.Payments), Fraud: countOf(r.Fraud), Good: countOf(r.Good), row: r}
-	if from, to, ok := r.FraudPercent(); ok {
-		row.FraudPercent = []int{from, to}
+	row := &refusalsJSON{Rule: r.Rule, Code: r.Code, countJSON: newCountJSON(r.Payments), Fraud: newCountJSON(r.Fraud), Good: newCountJSON(r.Good), row: r}
+	if minPercent, maxPercent, ok := r.FraudPercent(); ok {
+		row.FraudPercent = []int{minPercent, maxPercent}
 	}
 	return row
 }
 
-func networkRefusalsOf(r *apiv1.RefusalsResult) *networkRefusalsJSON {
+func newNetworkRefusalsJSON(r *apiv1.RefusalsResult) *networkRefusalsJSON {
 	if r == nil {
 		return nil
 	}
-	return &networkRefusalsJSON{coverageOf(r.Reach), refusalsOf(r.Refusals), r}
+	return &networkRefusalsJSON{newCoverageJSON(r.Reach), newRefusalsList(r.Refusals), r}
 }
 
-// refusalsPatience is how long decision show waits for the count of refusals. A node that has
-// millions of them needs longer for the first count, and less for the next one.
-const refusalsPatience = 3 * time.Second
+// countRefusalsTimeout limits how long `decision show` waits for the count. On a node with millions
+// of refusals, the first count is slow and later counts are faster.
+const countRefusalsTimeout = 3 * time.Second
 
-// refusalsLike counts the refusals like one answer. It returns nil if the answer is not a refusal,
-// or if the node cannot say how many there are.
-func refusalsLike(cmd *cobra.Command, c *client.Client, d *apiv1.Decision) *refusalsJSON {
-	ctx, cancel := context.WithTimeout(cmd.Context(), refusalsPatience)
+// countSimilarRefusals counts the refusals with the same cause as d. It returns nil if d is not a
+// refusal or the node cannot provide a count.
+func countSimilarRefusals(cmd *cobra.Command, c *client.Client, d *apiv1.Decision) *refusalsJSON {
+	ctx, cancel := context.WithTimeout(cmd.Context(), countRefusalsTimeout)
 	defer cancel()
 	result, err := c.CountRefusals(ctx, &apiv1.CountRefusalsRequest{DecisionId: d.Id})
 	if err != nil || len(result.Refusals) == 0 {
 		return nil // the answer is shown without the count
 	}
-	return refusalsRow(result.Refusals[0])
+	return newRefusalsJSON(result.Refusals[0])
 }
 
 func (r *refusalsJSON) print(w io.Writer) {
@@ -86,14 +85,14 @@ func (r *refusalsJSON) print(w io.Writer) {
 	}
 }
 
-// countRefusals adds the refusals by each rule to the hits.
+// countRefusals fills in the refusal counts.
 func (h *hitsJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 	result, err := c.CountRefusals(cmd.Context(), &apiv1.CountRefusalsRequest{})
 	if err != nil {
 		note(cmd, "how refused payments ended is not known: %v", err)
 		return
 	}
-	h.Refusals, h.Network = refusalsOf(result.Refusals), networkRefusalsOf(result.Network)
+	h.Refusals, h.Network = newRefusalsList(result.Refusals), newNetworkRefusalsJSON(result.Network)
 }
 
 func (h *hitsJSON) printRefusals(w io.Writer) {
@@ -115,13 +114,14 @@ func (h *hitsJSON) printRefusals(w io.Writer) {
 	}
 }
 
-// refusalsAnswerText says for how many rules and codes of listings the hub has got a number of refusals.
+// refusalsAnswerText summarizes a reply to the hub: how many rules and listing codes got a count,
+// and how many only "few".
 func refusalsAnswerText(list []refusalsJSON) string {
-	numbers := 0
+	withCount := 0
 	for _, r := range list {
 		if r.Payments > 0 {
-			numbers++
+			withCount++
 		}
 	}
-	return fmt.Sprintf("counts for %s, and \"few\" for %d", countText(numbers, "reason"), len(list)-numbers)
+	return fmt.Sprintf("counts for %s, and \"few\" for %d", countText(withCount, "reason"), len(list)-withCount)
 }

@@ -19,26 +19,24 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 )
 
-// Lines that an import rejects are saved in a file, which can be corrected and imported itself.
-// rejectsTitles are its first three columns. If the list was a table, there is a fourth column. Its
-// title is the whole title line of the list, and its other cells are empty.
+// rejectsTitles holds the first three column titles of a rejects file. The file collects the lines
+// that an import rejected, and can be corrected and imported in turn. If the original list was a
+// table, a fourth, otherwise empty column stores its header line as the title.
 var rejectsTitles = []string{"line", "reason", "input"}
 
-// rejectsFile is the file for rejected lines. It is created when the first line is rejected. Only
-// the owner of the file may read it, because it has raw identifiers.
+// rejectsFile writes rejected lines. The file is created on the first rejection. It contains raw
+// identifiers, so only its owner may read it.
 type rejectsFile struct {
-	path   string
-	header string // title line of the list, if the list is a table
-	file   *os.File
-	out    *csv.Writer
-	first  []client.Reject // the first rejected lines, which are also printed
+	path         string
+	header       string // header line of the list, if it is a table
+	file         *os.File
+	out          *csv.Writer
+	firstRejects []client.Reject // also printed to the user
 }
 
-// shownRejects is the largest number of rejected lines that the command prints.
-const shownRejects = 3
+const maxShownRejects = 3
 
-// defaultRejectsPath returns the path of the rejectsFile if the user names none. The file is then
-// in the working directory.
+// defaultRejectsPath returns the default name of the rejects file, in the working directory.
 func defaultRejectsPath(path string) string {
 	if path == "-" {
 		path = "stdin"
@@ -56,8 +54,8 @@ func (r *rejectsFile) add(reject client.Reject) (err error) {
 			return err
 		}
 	}
-	if len(r.first) < shownRejects {
-		r.first = append(r.first, reject)
+	if len(r.firstRejects) < maxShownRejects {
+		r.firstRejects = append(r.firstRejects, reject)
 	}
 	return r.write([]string{strconv.Itoa(reject.Line), listfile.Cell(reject.Reason), listfile.Cell(reject.Input)}, "")
 }
@@ -82,8 +80,8 @@ func (r *rejectsFile) print(w io.Writer) {
 	if r.name() == "" {
 		return
 	}
-	for _, first := range r.first {
-		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), first.Line, inLocale(first.Reason, first.InChinese))
+	for _, reject := range r.firstRejects {
+		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), reject.Line, inLocale(reject.Reason, reject.InChinese))
 	}
 	fmt.Fprintf(w, inLocale("rejected lines and reasons: %s\n", "拒收的行及原因：%s\n"), r.name())
 }
@@ -96,18 +94,18 @@ func (r *rejectsFile) close() error {
 	return errors.Join(r.out.Error(), r.file.Close())
 }
 
-// rejectsBegin matches the beginning of a file of rejects, even if a spreadsheet has saved the file again.
-var rejectsBegin = regexp.MustCompile(`^(?:\x{FEFF})?"?line"?([,;\t])"?reason"?[,;\t]"?input"?(?:[,;\t\r\n]|$)`)
+// rejectsHeaderPattern matches the start of a rejects file, even after a spreadsheet has saved it.
+var rejectsHeaderPattern = regexp.MustCompile(`^(?:\x{FEFF})?"?line"?([,;\t])"?reason"?[,;\t]"?input"?(?:[,;\t\r\n]|$)`)
 
-// openRejects returns a reader for an import. A file of rejected lines is read as if it were the
-// list itself, with only these lines. Any other file is read unchanged.
+// openRejects wraps an import's input. If the input is a rejects file, the result yields the
+// original lines, as if they were the whole list. Other input passes through unchanged.
 func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.ReadCloser) (io.ReadCloser, error) {
-	if err := refuseOverwrite(cmd, paths, o.rejects); err != nil || len(paths) > 1 {
+	if err := verifyRejectsPath(cmd, paths, o.rejects); err != nil || len(paths) > 1 {
 		return file, err
 	}
 	buffered := bufio.NewReader(file)
 	start, _ := buffered.Peek(40) // after an error, the next read returns the same error
-	match := rejectsBegin.FindSubmatch(start)
+	match := rejectsHeaderPattern.FindSubmatch(start)
 	if match == nil {
 		if seeker, ok := file.(io.Seeker); ok {
 			if _, err := seeker.Seek(0, io.SeekStart); err == nil {
@@ -131,9 +129,9 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 	return &openedRejects{&rejectsReader{in: records, line: 1}, file}, nil
 }
 
-// refuseOverwrite returns an error if the file for rejected lines is also the file that is read.
-func refuseOverwrite(cmd *cobra.Command, paths []string, rejects string) error {
-	target, err := os.Stat(rejects)
+// verifyRejectsPath returns an error if writing the rejects file would overwrite an input file.
+func verifyRejectsPath(cmd *cobra.Command, paths []string, rejectsPath string) error {
+	target, err := os.Stat(rejectsPath)
 	if err != nil || !target.Mode().IsRegular() {
 		return nil // a new file, or a terminal
 	}
@@ -143,7 +141,7 @@ func refuseOverwrite(cmd *cobra.Command, paths []string, rejects string) error {
 			input, err = in.Stat()
 		}
 		if err == nil && os.SameFile(input, target) {
-			return bilingualUsage("%s 就是要读取的文件，请用 --rejects 指定其他文件", "rejects: %s is the list itself; name another file with --rejects", rejects)
+			return bilingualUsage("%s 就是要读取的文件，请用 --rejects 指定其他文件", "rejects: %s is the list itself; name another file with --rejects", rejectsPath)
 		}
 	}
 	return nil
@@ -154,15 +152,15 @@ type openedRejects struct {
 	io.Closer
 }
 
-// rejectsReader returns the lines of the original list that are in a file of rejected lines. Each line gets the line
-// number of its row in the file of rejected lines.
+// rejectsReader extracts the original lines from a rejects file. It pads with newlines so that line
+// numbers match the rejects file.
 type rejectsReader struct {
 	in   *csv.Reader
 	line int // number of the next line
 	text string
 }
 
-func (r *rejectsReader) Read(target []byte) (int, error) {
+func (r *rejectsReader) Read(p []byte) (int, error) {
 	for r.text == "" {
 		cells, err := r.in.Read()
 		if err != nil {
@@ -179,7 +177,7 @@ func (r *rejectsReader) Read(target []byte) (int, error) {
 		r.text = strings.Repeat("\n", max(0, line-r.line)) + input + "\n"
 		r.line += strings.Count(r.text, "\n")
 	}
-	n := copy(target, r.text)
+	n := copy(p, r.text)
 	r.text = r.text[n:]
 	return n, nil
 }

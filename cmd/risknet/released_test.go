@@ -20,9 +20,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// The directory released has a subdirectory for each release, with lists of the commands, settings
-// and other names of the release. releasedFiles returns the texts of the files with the given name
-// from all releases, by path.
+// releasedFiles returns the contents of the named file for every release, keyed by path. Each
+// subdirectory of released/ lists the commands, settings and other public names of one release.
 func releasedFiles(t *testing.T, name string) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob("../../released/*/" + name)
@@ -44,7 +43,7 @@ func splitLines(text string) []string { return strings.Split(strings.TrimSpace(t
 
 func TestCommandsAndFlagsOfEachReleaseAreThere(t *testing.T) {
 	for path, text := range releasedFiles(t, "commands.txt") {
-		for _, problem := range findProblems(newRootCommand(), splitLines(text)) {
+		for _, problem := range findIncompatibilities(newRootCommand(), splitLines(text)) {
 			t.Errorf("%s\n(%s)", problem, path)
 		}
 	}
@@ -79,8 +78,8 @@ func TestChangedFlagIsDetected(t *testing.T) {
 					cmd.Flags().AddFlag(f)
 				}
 			}
-			if got := strings.Join(findProblems(root, released), "\n"); !strings.HasPrefix(got, test.want) || test.want == "" && got != "" || strings.Contains(got, "\n") {
-				t.Errorf("the problem is %q; it should begin with %q", got, test.want)
+			if got := strings.Join(findIncompatibilities(root, released), "\n"); !strings.HasPrefix(got, test.want) || test.want == "" && got != "" || strings.Contains(got, "\n") {
+				t.Errorf("got problem %q, want prefix %q", got, test.want)
 			}
 		})
 	}
@@ -94,19 +93,19 @@ func TestRemovedCommandIsDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd.Use = "load FILE"
-	if got := findProblems(root, released); len(got) != 1 || !strings.Contains(got[0], "risknet list import is gone") {
+	if got := findIncompatibilities(root, released); len(got) != 1 || !strings.Contains(got[0], "risknet list import is gone") {
 		t.Errorf("after the command was renamed, the problems are %q", got)
 	}
 	cmd.Aliases = []string{"import"}
-	if got := findProblems(root, released); len(got) > 0 {
+	if got := findIncompatibilities(root, released); len(got) > 0 {
 		t.Errorf("with the old name as an alias: %q", got)
 	}
 }
 
 var requiredAnnotation = map[string][]string{cobra.BashCompOneRequiredFlag: {"true"}}
 
-// listCommands returns a line for each command that scripts can use, for each of its aliases, and
-// for each of its flags, such as "risknet list import --kind string".
+// listCommands returns one line per command, alias and flag, such as "risknet list import --kind
+// string".
 func listCommands(cmd *cobra.Command) []string {
 	list := []string{cmd.CommandPath()}
 	for _, alias := range cmd.Aliases {
@@ -129,8 +128,8 @@ func listCommands(cmd *cobra.Command) []string {
 	return list
 }
 
-// findProblems returns the commands and flags of a release that no longer work.
-func findProblems(root *cobra.Command, released []string) (problems []string) {
+// findIncompatibilities describes the released commands and flags that no longer work.
+func findIncompatibilities(root *cobra.Command, released []string) (problems []string) {
 	wasRequired := map[string]bool{} // flags that were required in the release
 	var missingPath string
 	for _, line := range released {
@@ -149,7 +148,7 @@ func findProblems(root *cobra.Command, released []string) (problems []string) {
 		}
 		words := strings.Fields(flag)
 		wasRequired[path+" --"+words[0]] = words[len(words)-1] == "required"
-		if problem := flagProblem(cmd.Flag(words[0]), words); problem != "" {
+		if problem := flagIncompatibility(cmd.Flag(words[0]), words); problem != "" {
 			problems = append(problems, path+" --"+words[0]+" "+problem)
 		}
 	}
@@ -163,18 +162,18 @@ func findProblems(root *cobra.Command, released []string) (problems []string) {
 	return problems
 }
 
-// flagProblem compares a flag with its line in a release, which has the form NAME [-SHORTHAND] TYPE
-// [required]. It returns a text if scripts for that release can no longer use the flag.
-func flagProblem(f *pflag.Flag, words []string) string {
+// flagIncompatibility compares a flag with its released description, NAME [-SHORTHAND] TYPE
+// [required]. It describes any change that would break scripts, or returns "".
+func flagIncompatibility(f *pflag.Flag, words []string) string {
 	if f == nil {
 		return "is gone and scripts use it: keep it beside its successor, with MarkDeprecated or MarkHidden"
 	}
-	shorthand, kind := "", words[1]
-	if strings.HasPrefix(kind, "-") {
-		shorthand, kind = kind[1:], words[2]
+	shorthand, typeName := "", words[1]
+	if strings.HasPrefix(typeName, "-") {
+		shorthand, typeName = typeName[1:], words[2]
 	}
-	if f.Value.Type() != kind {
-		return fmt.Sprintf("takes %s and took %s: keep it, and add a flag of another name", f.Value.Type(), kind)
+	if f.Value.Type() != typeName {
+		return fmt.Sprintf("takes %s and took %s: keep it, and add a flag of another name", f.Value.Type(), typeName)
 	}
 	if shorthand != "" && f.Shorthand != shorthand {
 		return "is not -" + shorthand + " any more: keep the shorthand"
@@ -182,7 +181,7 @@ func flagProblem(f *pflag.Flag, words []string) string {
 	return ""
 }
 
-// If a setting has a new name today, the old name must still work.
+// A renamed setting must still work under its old name.
 func TestKeysOfReleasedFilesStillHaveAnEffect(t *testing.T) {
 	for name, load := range map[string]func(string) (any, error){
 		"node.yaml":    func(path string) (any, error) { return node.LoadConfig(path) },
@@ -228,7 +227,7 @@ func TestReleasedNamesStillExist(t *testing.T) {
 		for path, text := range releasedFiles(t, file) {
 			for _, line := range splitLines(text) {
 				if !slices.Contains(current, line) {
-					t.Errorf("%s is gone and others ask for it: keep it beside its successor (%s)", line, path)
+					t.Errorf("%s was removed, but other programs depend on it: keep it beside its successor (%s)", line, path)
 				}
 			}
 		}
@@ -240,12 +239,12 @@ func publicNames(t *testing.T) map[string][]string {
 	return map[string][]string{
 		"routes.txt":  routeNames(),
 		"metrics.txt": findInSource(t, `"(risknet_[a-z0-9_]+)"`),
-		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // also of unexported types, and of package fields
+		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // includes unexported types and package fields
 	}
 }
 
-// routeNames returns the gRPC methods and HTTP patterns of a node. A test of package node compares that
-// list with the registered ones.
+// routeNames returns a node's gRPC methods and HTTP patterns. A test in package node verifies the
+// list against the registered routes.
 func routeNames() (list []string) {
 	for _, p := range node.Permissions() {
 		if strings.Contains(p.Door, "/") {
@@ -256,7 +255,7 @@ func routeNames() (list []string) {
 	return list
 }
 
-// findInSource returns the texts that a pattern matches in the source of the whole product.
+// findInSource returns the distinct first submatches of pattern in the product's source files.
 func findInSource(t *testing.T, pattern string) (list []string) {
 	t.Helper()
 	expression := regexp.MustCompile(pattern)
@@ -283,27 +282,27 @@ func findInSource(t *testing.T, pattern string) (list []string) {
 	return slices.Compact(list)
 }
 
-// TestFreeze writes the files that the tests above compare with. The script released/freeze runs it.
+// TestFreeze writes the reference files for the tests above. The script released/freeze runs it.
 func TestFreeze(t *testing.T) {
 	dir := os.Getenv("RISKNET_FREEZE")
 	if dir == "" {
 		t.Skip("run released/freeze to write down a release")
 	}
-	all := publicNames(t)
-	all["commands.txt"] = listCommands(newRootCommand())
-	for name, list := range all {
+	namesByFile := publicNames(t)
+	namesByFile["commands.txt"] = listCommands(newRootCommand())
+	for name, list := range namesByFile {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.Join(list, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for name, config := range map[string]any{"node.yaml": node.DefaultConfig(), "profile.yaml": client.Profile{}} {
 		settings := yamlFile{}
-		setAll(t, settings, "", reflect.ValueOf(config))
+		setNonDefaults(t, settings, "", reflect.ValueOf(config))
 		settings.write(t, filepath.Join(dir, name))
 	}
 }
 
-// specialValues has valid values for settings that accept only certain texts.
+// specialValues holds valid values for settings with a restricted format.
 var specialValues = map[string]any{
 	"id": strings.Repeat("1", 32), "reporter": strings.Repeat("2", 32), "network": strings.Repeat("3", 64),
 	"stale.advice": "deny", "log.level": "debug", "log.format": "json", "endpoint": "127.0.0.1:1", "http": "127.0.0.1:2",
@@ -313,15 +312,15 @@ var specialValues = map[string]any{
 	"response_codes.delay_settlement": "A5", "response_codes.hold_funds": "A6", "response_codes.deny": "A7",
 }
 
-// setAll sets each key of a configuration to a value that is not its default.
-func setAll(t *testing.T, settings yamlFile, prefix string, v reflect.Value) {
+// setNonDefaults sets every configuration key to a non-default value.
+func setNonDefaults(t *testing.T, settings yamlFile, prefix string, v reflect.Value) {
 	for i := range v.NumField() {
 		key := prefix + v.Type().Field(i).Tag.Get("yaml")
 		value, ok := specialValues[key]
 		switch field := v.Field(i); {
 		case ok:
 		case field.Kind() == reflect.Struct:
-			setAll(t, settings, key+".", field)
+			setNonDefaults(t, settings, key+".", field)
 			continue
 		case field.Type() == reflect.TypeFor[time.Duration]():
 			value = (time.Duration(field.Int()) + time.Second).String()
@@ -336,7 +335,7 @@ func setAll(t *testing.T, settings yamlFile, prefix string, v reflect.Value) {
 		case field.Type() == reflect.TypeFor[[]string]():
 			value = []string{key}
 		default:
-			t.Fatalf("%s: add a value for it to setAll, of type %s", key, field.Type())
+			t.Fatalf("%s: add a value for it to setNonDefaults, of type %s", key, field.Type())
 		}
 		settings[key] = value
 	}

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// yamlFile has the values of a YAML file by their full keys, such as limits.streams.
+// yamlFile holds the values of a YAML file by dotted key, such as "limits.streams".
 type yamlFile map[string]any
 
 func readYAML(t *testing.T, path string) yamlFile {

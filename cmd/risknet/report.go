@@ -27,12 +27,13 @@ func newReportCommand() *cobra.Command {
 	return newNoun("report", "Close days and report a month of payments", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
-// An institution closes a day when it reports the final figures of its payments on that day.
+// closeOptions holds the flags of `risknet report close`. An institution closes a day by reporting
+// that day's final payment totals.
 type closeOptions struct {
 	files           []string
 	emptyDays       []string // days on which there was no payment
 	table           *tableFlags
-	rail            string // network that carries the payments, such as unionpay or netsunion
+	rail            string // clearing network, such as unionpay or netsunion
 	amounts         string
 	currency        string
 	correct, dryRun bool
@@ -117,18 +118,18 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 		return emit(cmd, out, out.print)
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		newSigner, err := o.newSigner(cmd, c) // an error here must come before any day is closed
+		signer, err := o.newSigner(cmd, c) // fail before any day is closed
 		if err != nil {
 			return err
 		}
-		if err := nameWallets(cmd, c, days); err != nil {
+		if err := canonicalizeWalletNames(cmd, c, days); err != nil {
 			return err
 		}
 		if out.Days, err = client.CloseDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err != nil {
 			return err
 		}
-		if newSigner != nil {
-			_, err = client.CommitDays(cmd.Context(), c, newSigner, days[0].Date, days[len(days)-1].Date)
+		if signer != nil {
+			_, err = client.CommitDays(cmd.Context(), c, signer, days[0].Date, days[len(days)-1].Date)
 		}
 		if err != nil {
 			return fmt.Errorf("the days are closed, but their hashes are not in the ledger: %w; run it again", err)
@@ -145,8 +146,8 @@ func (o *closeOptions) run(cmd *cobra.Command) error {
 	})
 }
 
-// nameWallets gives the wallets in the days the names that reports use.
-func nameWallets(cmd *cobra.Command, c *client.Client, days []figures.Day) error {
+// canonicalizeWalletNames replaces wallet names with the names that reports use.
+func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figures.Day) error {
 	if !slices.ContainsFunc(days, func(d figures.Day) bool { return d.HasWallets() }) {
 		return nil
 	}
@@ -167,14 +168,13 @@ func noteWallets(cmd *cobra.Command, namer *client.WalletNamer) {
 	}
 }
 
-// compareWithClosed returns, for each day, what would change if the day was closed with these files. If no
-// node answers, compare cannot know which days are closed already. It then returns only the sums of
-// the payments in the files.
+// compareWithClosed returns what closing each day would change. If no node answers, it returns only
+// the totals from the files.
 func (o *closeOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.Closing {
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
-		err = nameWallets(cmd, c, days)
+		err = canonicalizeWalletNames(cmd, c, days)
 	}
 	if err == nil {
 		var closings []client.Closing
@@ -197,8 +197,8 @@ func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.
 	if err != nil {
 		return nil, err
 	}
-	if required := risk.KindCloseDays.Protocol(); network.Protocol < required {
-		note(cmd, "the hashes of closed days enter the ledger from protocol %d on; the network has %d", required, network.Protocol)
+	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
+		note(cmd, "the hashes of closed days enter the ledger from protocol %d on; the network has %d", minProtocol, network.Protocol)
 		return nil, nil
 	}
 	signer, err := client.NewAuthor(cmd.Context(), c)
@@ -212,7 +212,7 @@ func (o *closeOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.
 	return signer, err
 }
 
-// addEmptyDays adds the days on which there was no payment.
+// addEmptyDays inserts the days given with --none.
 func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	for _, date := range o.emptyDays {
 		if _, err := time.Parse(time.DateOnly, date); err != nil {
@@ -229,8 +229,8 @@ func (o *closeOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 
 func (o *closeOptions) newSettlement() (*client.Settled, error) {
 	settlement := &client.Settled{Several: len(o.files) > 1}
-	var isKnown bool
-	if settlement.Currency, isKnown = risk.Currencies.Named(strings.ToUpper(strings.TrimSpace(o.currency))); !isKnown {
+	var ok bool
+	if settlement.Currency, ok = risk.Currencies.Named(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
 		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use a code of ISO 4217, such as CNY", o.currency)
 	}
 	var err error
@@ -268,8 +268,8 @@ func printRowFaults(w io.Writer, faults []rowFaultJSON) {
 	for _, f := range faults[:min(len(faults), maxShown)] {
 		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, f.Error)
 	}
-	if more := len(faults) - maxShown; more > 0 {
-		fmt.Fprintf(w, "… and %s more\n", countText(more, "row"))
+	if omitted := len(faults) - maxShown; omitted > 0 {
+		fmt.Fprintf(w, "… and %s more\n", countText(omitted, "row"))
 	}
 }
 
@@ -326,7 +326,7 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG name
 	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		l, err := reportLanguage(*language, *file)
+		lang, err := reportLanguage(*language, *file)
 		if err != nil {
 			return err
 		}
@@ -356,19 +356,19 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG name
 				month.Known = []figures.Known{}
 			}
 			if *file != "" {
-				return writeMonth(cmd, month, l, *file)
+				return writeMonth(cmd, month, lang, *file)
 			}
-			return emit(cmd, month, func(w io.Writer) { printMonth(w, month, l) })
+			return emit(cmd, month, func(w io.Writer) { printMonth(w, month, lang) })
 		})
 	}
 	return cmd
 }
 
-// reportLanguage returns the language of a report that is written to a file, or to the terminal if
-// the path is empty. Pages and workbooks go to the supervisor, so they are in Chinese if neither the
-// name nor the locale says otherwise.
-func reportLanguage(name, path string) (figures.Language, error) {
-	switch name {
+// reportLanguage returns the language for a report written to path, or to the terminal if path is
+// empty. HTML pages and workbooks go to the regulator, so they default to Chinese unless the --lang
+// value or the locale says otherwise.
+func reportLanguage(langFlag, path string) (figures.Language, error) {
+	switch langFlag {
 	case "":
 		locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"), "C"), ".")
 		if chinese() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
@@ -376,21 +376,21 @@ func reportLanguage(name, path string) (figures.Language, error) {
 		}
 		return figures.English, nil
 	case "en", "zh":
-		return figures.Language(name), nil
+		return figures.Language(langFlag), nil
 	}
-	return "", bilingualUsage("--lang %q 有误，只能是 zh 或 en", "lang: %q is not known; use en or zh", name)
+	return "", bilingualUsage("--lang %q 有误，只能是 zh 或 en", "lang: %q is not known; use en or zh", langFlag)
 }
 
-func writeMonth(cmd *cobra.Command, month *figures.Month, l figures.Language, path string) error {
+func writeMonth(cmd *cobra.Command, month *figures.Month, lang figures.Language, path string) error {
 	text := &bytes.Buffer{}
 	var err error
 	switch filepath.Ext(path) {
 	case ".csv":
-		err = month.WriteCSV(text, l)
+		err = month.WriteCSV(text, lang)
 	case ".xlsx":
-		err = workbook.Write(text, month, l)
+		err = workbook.Write(text, month, lang)
 	default:
-		err = month.WriteHTML(text, l, wallclock.Now())
+		err = month.WriteHTML(text, lang, wallclock.Now())
 	}
 	if err == nil {
 		err = durable.ReplaceFile(path, text.Bytes())
@@ -402,9 +402,9 @@ func writeMonth(cmd *cobra.Command, month *figures.Month, l figures.Language, pa
 	return nil
 }
 
-func printMonth(w io.Writer, month *figures.Month, l figures.Language) {
-	tables := month.Tables(l)
-	if remarks := month.Remarks(l); remarks != nil {
+func printMonth(w io.Writer, month *figures.Month, lang figures.Language) {
+	tables := month.Tables(lang)
+	if remarks := month.Remarks(lang); remarks != nil {
 		tables = append(tables, *remarks)
 	}
 	for i, t := range tables {

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// earlierOptions has the flags with which the hub enters earlier totals: the payments from before
-// the first closed day.
+// earlierOptions holds the flags of `risknet report earlier`, with which the hub enters totals for
+// the time before daily reporting began.
 type earlierOptions struct {
 	closeOptions
 	file   string
@@ -70,8 +70,8 @@ func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) 
 	if err != nil {
 		return nil, err
 	}
-	faults := []rowFaultJSON{}
-	settlement.Reject = func(line int, err error) { faults = append(faults, rowFaultJSON{o.file, line, err.Error()}) }
+	rowErrs := []rowFaultJSON{}
+	settlement.Reject = func(line int, err error) { rowErrs = append(rowErrs, rowFaultJSON{o.file, line, err.Error()}) }
 	file, _, _, err := openInput(cmd, o.file)
 	if err != nil {
 		return nil, err
@@ -83,21 +83,21 @@ func (o *earlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) 
 	}
 	o.totals.Figures, err = settlement.ReadTotals(rows)
 	noteRows(cmd, rows)
-	return faults, err
+	return rowErrs, err
 }
 
 func (o *earlierOptions) enter(cmd *cobra.Command) error {
 	if err := o.totals.ValidDates(); err != nil {
 		return usageError{err}
 	}
-	faults, err := o.readTotals(cmd)
+	rowErrs, err := o.readTotals(cmd)
 	if err != nil {
 		return err
 	}
-	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: faults}
-	if len(faults) > 0 {
-		_ = emit(cmd, out, func(w io.Writer) { printRowFaults(w, faults) })
-		return fmt.Errorf("file: %s cannot be read, so nothing was entered; correct the file", countText(len(faults), "row"))
+	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: rowErrs}
+	if len(rowErrs) > 0 {
+		_ = emit(cmd, out, func(w io.Writer) { printRowFaults(w, rowErrs) })
+		return fmt.Errorf("file: %s cannot be read, so nothing was entered; correct the file", countText(len(rowErrs), "row"))
 	}
 	return withAuthor(cmd, func(c *client.Client, author *client.Author) error {
 		namer, err := client.NewWalletNamer(cmd.Context(), c)

@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// idsInOpenings returns the reporting ids of the institutions that have applied under a name. It
-// reads the names from openings.txt, which the hub keeps beside its profile. If the file does not
-// have the name, isKnown is false.
-func idsInOpenings(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
+// findReporterIDs returns the reporting ids of the institutions that applied under a name. It reads
+// the names from openings.txt next to the hub's profile. isKnown reports whether the file contains
+// the name.
+func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
 	profile, _ := cmd.Flags().GetString("profile")
 	openings, err := client.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))
 	if err != nil {
@@ -24,8 +24,8 @@ func idsInOpenings(cmd *cobra.Command, c *client.Client, name string) (ids []str
 	if len(openings) == 0 {
 		return nil, false, nil
 	}
-	list, err := c.Institutions(cmd.Context())
-	for _, institution := range list {
+	institutions, err := c.Institutions(cmd.Context())
+	for _, institution := range institutions {
 		if slices.ContainsFunc(openings, func(o client.NamedOpening) bool { return o.Opens(institution) }) {
 			ids = append(ids, institution.Reporter)
 		}
@@ -33,21 +33,21 @@ func idsInOpenings(cmd *cobra.Command, c *client.Client, name string) (ids []str
 	return ids, true, err
 }
 
-// reporterIfKnown returns the reporting id of an institution. It returns an empty text if the id is not known, or if
-// several institutions have the name. This is no error, because the callers do not need the id.
+// reporterIfKnown returns an institution's reporting id, or "" if it is unknown or ambiguous.
+// Callers treat the id as optional.
 func reporterIfKnown(cmd *cobra.Command, c *client.Client, institution string) (string, error) {
 	if p := c.Profile(); institution == p.Institution {
 		return p.Reporter, nil
 	}
-	ids, _, err := idsInOpenings(cmd, c, institution)
+	ids, _, err := findReporterIDs(cmd, c, institution)
 	if len(ids) != 1 {
 		return "", err
 	}
 	return ids[0], err
 }
 
-// reporterOfNode returns the reporting id of the institution whose node the client uses. It returns
-// an empty text if the id is not known.
+// reporterOfNode returns the reporting id of the institution that runs the client's node, or "" if
+// it is unknown.
 func reporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
@@ -61,10 +61,10 @@ func reporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 	return "", nil
 }
 
-// missingReporterWarnings returns warnings about nodes in whose configuration the reporting id of their
-// institution is missing.
-func missingReporterWarnings(list []*apiv1.StatusRow) (warnings []string) {
-	for _, r := range list {
+// missingReporterWarnings returns a warning for each node whose configuration lacks its
+// institution's reporting id.
+func missingReporterWarnings(nodes []*apiv1.StatusRow) (warnings []string) {
+	for _, r := range nodes {
 		if r.ReporterMissing {
 			warnings = append(warnings, fmt.Sprintf("warning: %s (%s) does not know its institution's reporting id: its answers count as live, whatever stage the institution has; write `reporter` into its node.yaml and restart it", r.Name, r.Institution))
 		}

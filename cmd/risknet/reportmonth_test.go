@@ -18,41 +18,41 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeHubNode is a fake node of the hub. It keeps the closed days of all members in memory.
+// fakeHubNode stores all members' daily payment totals (closed days) in memory.
 type fakeHubNode struct {
 	profile *client.Profile
 	keys    map[string][]byte
 	days    *[]*apiv1.ClosedDay
 }
 
-func (k fakeHubNode) SealingKeys(context.Context, ...risk.ListingID) (map[string][]byte, []string, error) {
-	return k.keys, nil, nil
+func (n fakeHubNode) SealingKeys(context.Context, ...risk.ListingID) (map[string][]byte, []string, error) {
+	return n.keys, nil, nil
 }
 
-func (k fakeHubNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
+func (n fakeHubNode) Network(context.Context) (*apiv1.NetworkResponse, error) {
 	return &apiv1.NetworkResponse{Hub: "hub"}, nil
 }
 
-func (k fakeHubNode) Profile() *client.Profile { return k.profile }
+func (n fakeHubNode) Profile() *client.Profile { return n.profile }
 
-func (k fakeHubNode) Institutions(context.Context) ([]*apiv1.Institution, error) { return nil, nil }
+func (n fakeHubNode) Institutions(context.Context) ([]*apiv1.Institution, error) { return nil, nil }
 
-func (k fakeHubNode) KeptDays(_ context.Context, from, to string, own bool) ([]*apiv1.ClosedDay, error) {
-	return slices.DeleteFunc(slices.Clone(*k.days), func(d *apiv1.ClosedDay) bool {
-		return d.Date < from || d.Date > to || own && d.Institution != k.profile.Institution
+func (n fakeHubNode) KeptDays(_ context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error) {
+	return slices.DeleteFunc(slices.Clone(*n.days), func(d *apiv1.ClosedDay) bool {
+		return d.Date < from || d.Date > to || ownOnly && d.Institution != n.profile.Institution
 	}), nil
 }
 
-func (k fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error {
+func (n fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error {
 	for _, day := range days {
-		day.Institution = k.profile.Institution
+		day.Institution = n.profile.Institution
 	}
-	*k.days = append(*k.days, days...)
+	*n.days = append(*n.days, days...)
 	return nil
 }
 
-// Ten institutions close the days of a simulated month from their files of payments. The files have a million
-// payments in all. Some payments are in a file twice, and some were declined.
+// Ten institutions report daily totals for a simulated month of at least a million payments. Their
+// files include duplicate and declined payments.
 func TestMonthOfTheHubIsTheSumOfAllMembers(t *testing.T) {
 	simulation := replay.DefaultWorld()
 	simulation.Customers, simulation.Terminals, simulation.Days, simulation.Start, simulation.Radius = 18_000, 400, 31, time.Date(2026, 12, 1, 0, 0, 0, 0, time.Local), 30

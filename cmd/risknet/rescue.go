@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If the hub has lost too many of its keys, the operators of the nodes can give it new keys. That is a rescue.
+// rescueOptions holds the flags of `risknet key rescue`. If the hub loses too many keys, a rescue
+// lets the node operators approve new keys for it.
 type rescueOptions struct {
 	keys           []string
 	request, agree string
@@ -95,12 +96,12 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 	})
 }
 
-func writeRescue(file string, rescue *client.Rescue, mode int) error {
+func writeRescue(file string, rescue *client.Rescue, extraFlags int) error {
 	text, err := json.MarshalIndent(rescue, "", "  ")
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY|os.O_TRUNC|mode, 0o600)
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY|os.O_TRUNC|extraFlags, 0o600)
 	if err != nil {
 		return err
 	}
@@ -217,7 +218,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 	})
 }
 
-// writeDraft saves the rescue as a draft, which the holders of the other new keys sign next.
+// writeDraft saves the rescue as a draft for the holders of the other new keys to sign.
 func (o *rescueOptions) writeDraft(cmd *cobra.Command, c *client.Client, rescue *client.Rescue, keys []ed25519.PrivateKey) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {

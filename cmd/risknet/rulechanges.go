@@ -22,17 +22,17 @@ func warningsOf(program *rules.Program) []warningJSON {
 	return out
 }
 
-// noteWarnings prints warnings with their lines in the file.
+// noteWarnings prints warnings with their file positions.
 func noteWarnings(cmd *cobra.Command, file string, warnings []warningJSON) {
 	for _, w := range warnings {
 		note(cmd, "%s:%d: warning: rule %q: %s", file, w.Line, w.Rule, w.Text)
 	}
 }
 
-// noteRuleChanges prints and returns the differences between a new set and the set in force. The new
-// set would replace the whole set in force, so rules that it does not have would end.
-func noteRuleChanges(cmd *cobra.Command, c *client.Client, active uint32, source []byte) []string {
-	if active == 0 {
+// noteRuleChanges prints and returns the differences between a new rule set and the active set. A
+// new set replaces the active set entirely, so omitted rules are reported as ending.
+func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32, source []byte) []string {
+	if activeVersion == 0 {
 		note(cmd, "no rule set is in force now")
 		return []string{}
 	}
@@ -40,22 +40,22 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, active uint32, source
 	if err != nil {
 		return []string{}
 	}
-	activeSource, err := c.RuleSource(cmd.Context(), active)
+	activeSource, err := c.RuleSource(cmd.Context(), activeVersion)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, cannot be read, so the rules that end are not shown: %v", active, err)
+		note(cmd, "rule set %d, which is in force, cannot be read, so the rules that end are not shown: %v", activeVersion, err)
 		return []string{}
 	}
 	activeSet, err := rules.Parse(activeSource)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, is written for a newer program, so the rules that end are not shown", active)
+		note(cmd, "rule set %d, which is in force, is written for a newer program, so the rules that end are not shown", activeVersion)
 		return []string{}
 	}
 	changes := explain.Strings(explain.Summary(activeSet, newSet))
 	if len(changes) == 0 {
-		note(cmd, "the rules are those of rule set %d, which is in force", active)
+		note(cmd, "the rules are those of rule set %d, which is in force", activeVersion)
 		return changes
 	}
-	note(cmd, "compared with rule set %d, which is in force:", active)
+	note(cmd, "compared with rule set %d, which is in force:", activeVersion)
 	for _, change := range changes {
 		note(cmd, "  %s", change)
 	}

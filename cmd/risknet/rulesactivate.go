@@ -21,7 +21,7 @@ import (
 type activationJSON struct {
 	Version uint32 `json:"version"`
 	Before  uint32 `json:"before"`
-	Ended   uint32 `json:"ended,omitempty"` // version of another set that was in a stage before, and no longer is
+	Ended   uint32 `json:"ended,omitempty"` // version whose staged rollout this command ended
 	Size    uint64 `json:"size"`
 }
 
@@ -48,12 +48,12 @@ also change the bound of the set in force.`,
 			if err != nil {
 				return err
 			}
-			if *stopLimit != share(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
-				step := &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: uint32(*stopLimit)}
-				return moveRules(cmd, c, signer, sets, step, *yes)
+			if *stopLimit != percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
+				params := &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: uint32(*stopLimit)}
+				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := fmt.Sprintf("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedStageWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
+			question := fmt.Sprintf("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, displacementWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
 			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
 				return err
 			}
@@ -64,20 +64,20 @@ also change the bound of the set in force.`,
 			if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == version {
 				noteRulesOff(cmd, current)
 			}
-			out := activationJSON{Version: version, Before: sets.Active, Ended: endedStage(sets, version), Size: receipt.Leaf + 1}
+			out := activationJSON{Version: version, Before: sets.Active, Ended: displacedVersion(sets, version), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "rule set %d is in force\n", version)
-				printEnded(w, out.Ended)
+				printDisplaced(w, out.Ended)
 			})
 		})
 	}
 	return cmd
 }
 
-// previewRules shows what a published set would do. It prints warnings about the set, and how the
-// set differs from the set in force. Then it tries the set on the payments of the last day, and
-// returns the result. The result is nil if the set cannot be read.
-func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, version uint32, stopLimit share) *client.DraftTrial {
+// previewRules shows the effect of a published rule set: its warnings, its differences from the
+// active set, and a trial on the last day's payments. It returns the trial, or nil if the set
+// cannot be read.
+func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, version uint32, stopLimit percentage) *client.DraftTrial {
 	source, err := c.RuleSource(cmd.Context(), version)
 	if err != nil {
 		return nil
@@ -95,8 +95,8 @@ func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, s
 	return trial
 }
 
-// chooseVersion returns the version of the rule set that the user means. The argument is a version,
-// or a file whose text was published. Without an argument, chooseVersion returns the newest version.
+// chooseVersion resolves the argument, a version number or a previously published file, to a
+// version. Without an argument, it returns the newest version.
 func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32, err error) {
 	var hash string
 	if len(args) > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// verifyApproval returns an error if the user has too few keys to activate a new rule set. It must be called before the
-// set is published. Otherwise the network would accept the set, and then refuse to activate it.
+// verifyApproval returns an error if the user has too few keys to activate a new rule set. Call it
+// before publishing, or the set would be published and then fail to activate.
 func verifyApproval(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) error {
 	if writesDraft(cmd) {
 		return nil

@@ -17,18 +17,19 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// hubQuestionJSON is a question of the hub about the payments of this institution, with the answer of its nodes.
+// hubQuestionJSON is a query from the hub about this institution's payments, with the answer that
+// its nodes gave.
 type hubQuestionJSON struct {
 	At         string             `json:"at"`
-	Key        string             `json:"key"` // id of the key with which the hub signed the question
+	Key        string             `json:"key"` // id of the hub key that signed the query
 	Node       string             `json:"node"`
 	AnsweredBy string             `json:"answered_by"`
 	From       string             `json:"from"`
 	To         string             `json:"to"`
-	Hash       string             `json:"hash,omitempty"` // hash of the rule set or policy that the hub has tried
+	Hash       string             `json:"hash,omitempty"` // of the rule set or policy under trial
 	Source     string             `json:"source,omitempty"`
 	Policy     *client.PolicyText `json:"policy,omitempty"`
-	Trial      *trialJSON         `json:"trial,omitempty"` // the answer, if the hub has tried a rule set or policy
+	Trial      *trialJSON         `json:"trial,omitempty"` // answer to a trial of a rule set or policy
 	Hits       *hitsJSON          `json:"hits,omitempty"`
 	Refusals   []refusalsJSON     `json:"refusals,omitempty"` // the answer to the hub's daily question
 }
@@ -56,11 +57,11 @@ of the hub that signed the question, the text of the set, and the answer as the 
 			if len(result.Unreachable) > 0 {
 				note(cmd, "%s cannot be reached, so its questions are missing here", strings.Join(result.Unreachable, ", "))
 			}
-			out, lines, inForce := []hubQuestionJSON{}, []table.Row{}, setsInForce{cmd: cmd, c: c}
+			out, lines, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
 			for _, q := range result.Questions {
-				question := hubQuestionOf(q)
+				question := newHubQuestionJSON(q)
 				out = append(out, question)
-				lines = append(lines, table.Row{localTime(q.AtMs), question.Key, question.questionText(&inForce), question.answerText()})
+				lines = append(lines, table.Row{localTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
 			}
 			return emit(cmd, out, func(w io.Writer) {
 				if len(lines) == 0 {
@@ -74,7 +75,7 @@ of the hub that signed the question, the text of the set, and the answer as the 
 	return cmd
 }
 
-func hubQuestionOf(q *apiv1.AskedQuestion) hubQuestionJSON {
+func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 	out := hubQuestionJSON{At: timeText(q.AtMs), Key: q.Key, Node: q.Node, AnsweredBy: q.AnsweredBy, From: timeText(q.FromMs), To: timeText(q.ToMs), Source: string(q.Source)}
 	if len(q.Hash) > 0 {
 		out.Hash = fmt.Sprintf("%x", q.Hash)
@@ -83,13 +84,13 @@ func hubQuestionOf(q *apiv1.AskedQuestion) hubQuestionJSON {
 		out.Policy = new(client.WritePolicy(policy))
 	}
 	if trial := q.Answer.GetTrial(); trial != nil {
-		out.Trial = trialOf(trial)
+		out.Trial = newTrialJSON(trial)
 	}
 	if hits := q.Answer.GetHits(); hits != nil {
-		out.Hits = hitsOf(hits)
+		out.Hits = newHitsJSON(hits)
 	}
 	if refusals := q.Answer.GetRefusals(); refusals != nil {
-		out.Refusals = refusalsOf(refusals.Refusals)
+		out.Refusals = newRefusalsList(refusals.Refusals)
 	}
 	return out
 }
@@ -103,34 +104,33 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	return "the hub has asked no questions"
 }
 
-// questionText returns the question in words. If the hub has tried a rule set, it adds the rules
-// that were not in force at that time.
-func (a *hubQuestionJSON) questionText(inForce *setsInForce) string {
-	if a.Trial == nil {
-		if a.Refusals != nil {
+// questionText describes the query. For a trial of a rule set, it also lists the rules that were
+// new at the time.
+func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
+	if q.Trial == nil {
+		if q.Refusals != nil {
 			return "how refused payments ended, once a day"
 		}
-		return "how often rules matched, since " + a.From
+		return "how often rules matched, since " + q.From
 	}
-	if a.Policy != nil {
-		return fmt.Sprintf("to try a policy, as version %d, since %s", a.Policy.Version, a.From)
+	if q.Policy != nil {
+		return fmt.Sprintf("to try a policy, as version %d, since %s", q.Policy.Version, q.From)
 	}
-	set, err := rules.Parse([]byte(a.Source))
+	set, err := rules.Parse([]byte(q.Source))
 	if err != nil {
-		return "to try " + a.Hash[:12] + ", since " + a.From
+		return "to try " + q.Hash[:12] + ", since " + q.From
 	}
-	text := fmt.Sprintf("to try %s with %s, since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), a.From)
-	if oldSet := inForce.get(a.Trial.InForce); oldSet != nil {
+	text := fmt.Sprintf("to try %s with %s, since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), q.From)
+	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += newRulesText(oldSet, set)
 	}
 	return text
 }
 
 const (
-	// maxNewRules is the largest number of new rules that are printed with a question.
+	// maxNewRules limits how many new rules are printed per query.
 	maxNewRules = 5
-	// maxConditionLength is the largest number of characters that are printed of the condition of a
-	// rule.
+	// maxConditionLength limits how many characters of a rule's condition are printed.
 	maxConditionLength = 100
 )
 
@@ -156,15 +156,15 @@ func newRulesText(oldSet, set *rules.Set) (text string) {
 	return text
 }
 
-// setsInForce is a cache of the rule sets that were in force when the hub asked its questions.
-type setsInForce struct {
+// ruleSetCache caches parsed rule sets by version.
+type ruleSetCache struct {
 	cmd  *cobra.Command
 	c    *client.Client
 	sets map[uint32]*rules.Set
 }
 
 // get returns a rule set, or nil if it cannot be read.
-func (s *setsInForce) get(version uint32) *rules.Set {
+func (s *ruleSetCache) get(version uint32) *rules.Set {
 	if set, ok := s.sets[version]; ok || version == 0 {
 		return set
 	}
@@ -178,15 +178,15 @@ func (s *setsInForce) get(version uint32) *rules.Set {
 	return s.sets[version]
 }
 
-func (a *hubQuestionJSON) answerText() string {
-	if a.Trial != nil {
-		return explain.Stopped(a.Trial.result).String()
+func (q *hubQuestionJSON) answerText() string {
+	if q.Trial != nil {
+		return explain.Stopped(q.Trial.result).String()
 	}
-	if a.Hits == nil {
-		if a.Refusals != nil {
-			return refusalsAnswerText(a.Refusals)
+	if q.Hits == nil {
+		if q.Refusals != nil {
+			return refusalsAnswerText(q.Refusals)
 		}
 		return ""
 	}
-	return fmt.Sprintf("%s payments, and counts for %s", a.Hits.Payments, countText(len(a.Hits.Rules), "rule"))
+	return fmt.Sprintf("%s payments, and counts for %s", q.Hits.Payments, countText(len(q.Hits.Rules), "rule"))
 }

@@ -13,15 +13,16 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// For a day after a rule set has come into force, each node watches how many payers only this set stops. If there are
-// too many, the node brakes the set: it runs the rules that stop these payers as in the previous set.
+// brakeJSON is the state of a node's brake. For a day after a rule set is activated, each node
+// counts the payers that only the new set stops. If there are too many, the brake reverts the
+// responsible rules to their previous version.
 type brakeJSON struct {
 	RulesVersion  uint32           `json:"rules_version"`
 	State         string           `json:"state"`
 	Since         string           `json:"since,omitempty"`
 	Until         string           `json:"until,omitempty"`
 	FormerVersion uint32           `json:"former_version,omitempty"`
-	MayStop       float64          `json:"may_stop,omitempty"` // percent of all payments that the set is allowed to stop in addition to the previous set
+	MayStop       float64          `json:"may_stop,omitempty"` // allowed increase in stopped payments, in percent
 	Payments      uint64           `json:"payments"`
 	Stopped       uint64           `json:"stopped"`
 	NoPayers      bool             `json:"no_payers,omitempty"`
@@ -71,7 +72,7 @@ of all payments. stopped counts payers, each once.`,
 					return err
 				}
 			}
-			out := brakeOf(status)
+			out := newBrakeJSON(status)
 			return emit(cmd, out, out.print)
 		})
 	}
@@ -89,7 +90,7 @@ func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus
 	return c.SwitchBrake(cmd.Context(), status.RulesVersion, off)
 }
 
-func brakeOf(status *apiv1.BrakeStatus) *brakeJSON {
+func newBrakeJSON(status *apiv1.BrakeStatus) *brakeJSON {
 	out := &brakeJSON{RulesVersion: status.RulesVersion, State: status.State, Since: timeText(status.SinceMs), Until: timeText(status.UntilMs), FormerVersion: status.FormerVersion,
 		MayStop: float64(status.MayStop) / 10_000, Payments: status.Payments, Stopped: status.Stopped, NoPayers: status.NoPayers, Rules: []brakeRuleJSON{}, OtherNodes: []brakedNodeJSON{}}
 	for _, r := range status.Rules {
@@ -123,11 +124,11 @@ func (brake *brakeJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "counted at this node: %s of known payers; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var lines []table.Row
 	for _, r := range brake.Rules {
-		runs := "as it is"
+		status := "as it is"
 		if r.BrakedSince != "" {
-			runs = fmt.Sprintf("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
+			status = fmt.Sprintf("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
 		}
-		lines = append(lines, table.Row{r.Rule, formatCount(r.Stopped), runs})
+		lines = append(lines, table.Row{r.Rule, formatCount(r.Stopped), status})
 	}
 	if len(lines) > 0 {
 		printTable(w, table.Row{"rule", "payers stopped", "runs"}, lines)

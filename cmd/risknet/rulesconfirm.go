@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// confirmRules asks the user whether to change the rule set in force or the staged set. After the answer, it reads both
-// sets again. If another operator has changed one of them meanwhile, it returns an error, because the command would not
-// do what the question said. If yes is true, confirmRules does nothing.
+// confirmRules asks the user to confirm a change to the active or staged rule set, unless yes is
+// true. It then rereads both sets, and fails if another operator changed either while the prompt
+// was open.
 func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsResponse, yes bool, question string) error {
 	if yes {
 		return nil

@@ -66,9 +66,9 @@ func printFacts(w io.Writer, facts []factJSON) {
 	}
 }
 
-// A fact is a value that rules can compare, such as payee.count_1h. printFactGroups prints the facts
-// in groups. If several subjects, such as payer and payee, have the same fact, it is printed once.
-func printFactGroups(w io.Writer, count int) {
+// printFactGroups prints the facts in groups. A fact is a value that rules can test, such as
+// payee.count_1h. Facts that several subjects share are printed once.
+func printFactGroups(w io.Writer, factCount int) {
 	groups := rules.FactGroups()
 	for len(groups) > 0 {
 		heading := factHeading(groups[0])
@@ -90,10 +90,9 @@ func printFactGroups(w io.Writer, count int) {
 		groups = groups[n:]
 	}
 	fmt.Fprintf(w, "WINDOW is %s. These are %s; risknet rules facts NAME shows those of one subject,\nor the values of one fact.\n",
-		strings.Join(rules.WindowNames[:], ", "), countText(count, "fact"))
+		strings.Join(rules.WindowNames[:], ", "), countText(factCount, "fact"))
 }
 
-// factHeading returns the heading for the facts of a group.
 func factHeading(g rules.FactGroup) string {
 	if len(g.Subjects) == 0 {
 		if strings.Contains(g.Name, ".") {
@@ -102,9 +101,9 @@ func factHeading(g rules.FactGroup) string {
 		return "Advice, to compare with"
 	}
 	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
-	first := slices.IndexFunc(g.Subjects, isKind)
-	if first < 0 {
+	firstKind := slices.IndexFunc(g.Subjects, isKind)
+	if firstKind < 0 {
 		return "SUBJECT is " + strings.Join(g.Subjects, ", ")
 	}
-	return fmt.Sprintf("SUBJECT is %s, or a kind: %s", strings.Join(g.Subjects[:first], ", "), strings.Join(g.Subjects[first:], ", "))
+	return fmt.Sprintf("SUBJECT is %s, or a kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
 }

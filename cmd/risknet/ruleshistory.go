@@ -18,15 +18,15 @@ type historyJSON struct {
 	Author      string `json:"author"`
 	PublishedAt string `json:"published_at"`
 	Hash        string `json:"hash"`
-	// Only for the set in force:
+	// Set only for the active rule set.
 	Since string        `json:"in_force_since,omitempty"`
 	Off   []ruleOffJSON `json:"off,omitempty"`
-	// Only for the set in a stage:
+	// Set only for the rule set in a staged rollout.
 	Stage        string   `json:"stage,omitempty"`
 	StageSince   string   `json:"stage_since,omitempty"`
 	Institutions []string `json:"institutions,omitempty"`
-	// For the set in force and the set in a stage: percent of all payments that the set is allowed to
-	// stop in addition to the previous set.
+	// MayStop is the allowed increase in stopped payments over the previous set, in percent of all
+	// payments. It is set for the active and the staged rule set.
 	MayStop float64 `json:"may_stop,omitempty"`
 }
 

@@ -21,7 +21,7 @@ type hitsJSON struct {
 	coverageJSON
 	InForce uint32        `json:"in_force"`
 	Rules   []ruleHitJSON `json:"rules"`
-	Staged  []ruleHitJSON `json:"staged,omitempty"` // rules that a set in a stage changes, such as large@3
+	Staged  []ruleHitJSON `json:"staged,omitempty"` // rules that the staged set changes, such as "large@3"
 
 	Refusals []refusalsJSON       `json:"refusals,omitempty"`
 	Network  *networkRefusalsJSON `json:"network_refusals,omitempty"`
@@ -64,19 +64,19 @@ has the sums of the members.`,
 	until := cmd.Flags().String("until", "", "before this `time`, or until the end of this day")
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		in := &apiv1.CountHitsRequest{}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
+		req := &apiv1.CountHitsRequest{}
+		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
-		if in.Seconds, err = secondsWithin(*within); err != nil {
+		if req.Seconds, err = parseWithinFlag(*within); err != nil {
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			result, err := c.AskHits(cmd.Context(), in)
+			result, err := c.AskHits(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
-			out := hitsOf(result)
+			out := newHitsJSON(result)
 			out.countRefusals(cmd, c)
 			return emit(cmd, out, out.print)
 		})
@@ -84,14 +84,14 @@ has the sums of the members.`,
 	return cmd
 }
 
-func hitsOf(r *apiv1.HitsResult) *hitsJSON {
-	out := &hitsJSON{coverageJSON: coverageOf(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
+func newHitsJSON(r *apiv1.HitsResult) *hitsJSON {
+	out := &hitsJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
 	for _, rule := range r.Rules {
 		list := &out.Rules
 		if strings.Contains(rule.Rule, "@") {
 			list = &out.Staged
 		}
-		*list = append(*list, ruleHitJSON{rule.Rule, rule.Mode, tallyOf(rule.Live), talliesOf(rule.ByAdvice), tallyOf(rule.Shadow)})
+		*list = append(*list, ruleHitJSON{rule.Rule, rule.Mode, newTallyJSON(rule.Live), sortedTallies(rule.ByAdvice), newTallyJSON(rule.Shadow)})
 	}
 	return out
 }
@@ -99,7 +99,7 @@ func hitsOf(r *apiv1.HitsResult) *hitsJSON {
 func (h *hitsJSON) print(w io.Writer) {
 	h.coverageJSON.print(w)
 	var lines []table.Row
-	var fewPayments, noPayments []string
+	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {
 		if r.Live.Payments > 0 {
 			lines = append(lines, append(tallyRow(r.Rule, &r.Live), advisedText(r.ByAdvice)))
@@ -110,9 +110,9 @@ func (h *hitsJSON) print(w io.Writer) {
 		switch {
 		case r.Live.Payments+r.Shadow.Payments > 0:
 		case r.Live.Few+r.Shadow.Few > 0:
-			fewPayments = append(fewPayments, r.Rule)
+			rulesWithFewHits = append(rulesWithFewHits, r.Rule)
 		default:
-			noPayments = append(noPayments, r.Rule)
+			rulesWithoutHits = append(rulesWithoutHits, r.Rule)
 		}
 	}
 	if len(lines) > 0 {
@@ -124,20 +124,20 @@ func (h *hitsJSON) print(w io.Writer) {
 	for _, group := range []struct {
 		name string
 		list []string
-	}{{"for few payments or none", fewPayments}, {"for none", noPayments}} {
+	}{{"for few payments or none", rulesWithFewHits}, {"for none", rulesWithoutHits}} {
 		if len(group.list) > 0 {
 			fmt.Fprintf(w, "%s: %s\n", group.name, strings.Join(group.list, ", "))
 		}
 	}
-	if len(fewPayments) > 0 {
+	if len(rulesWithFewHits) > 0 {
 		fmt.Fprintln(w, explain.FewMeans)
 	}
 	h.printStaged(w)
 	h.printRefusals(w)
 }
 
-// printStaged prints the numbers of payments for each rule that a staged set adds or changes. If
-// the rule is in the set in force too, its numbers are in the line above.
+// printStaged prints the payment counts for each rule that the staged set adds or changes. For a
+// changed rule, the active version's counts come first for comparison.
 func (h *hitsJSON) printStaged(w io.Writer) {
 	var lines []table.Row
 	for _, r := range h.Staged {

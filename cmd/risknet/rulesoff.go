@@ -18,10 +18,10 @@ import (
 type ruleOffJSON struct {
 	Rule    string `json:"rule"`
 	Version uint32 `json:"version"`
-	Until   string `json:"until,omitempty"` // until when the rule is off; empty if it is on
+	Until   string `json:"until,omitempty"` // when the rule turns on again; empty if it is on
 }
 
-// maxOffHours is the longest time for which a rule can be turned off, in hours.
+// maxOffHours limits how long a rule can be turned off.
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func newRulesOffCommand() *cobra.Command {
@@ -37,17 +37,17 @@ force, all its rules are on. This needs protocol 5.
 JSON: {"rule","version","until"}, without until if the rule is on.`,
 		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes", Args: cobra.ExactArgs(1)}
 	hours := cmd.Flags().Int("hours", maxOffHours, "how many `hours` it stays off")
-	end := cmd.Flags().Bool("end", false, "turn it on again")
+	turnOn := cmd.Flags().Bool("end", false, "turn it on again")
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
-		case *end && cmd.Flags().Changed("hours"):
+		case *turnOn && cmd.Flags().Changed("hours"):
 			return usagef("hours: a rule that is turned on stays on; leave out --hours or --end")
 		case *hours < 1 || *hours > maxOffHours:
 			return usagef("hours: must be 1 to %d; for a longer time, publish a new rule set (risknet rules publish)", maxOffHours)
 		}
 		duration := time.Duration(*hours) * time.Hour
-		if *end {
+		if *turnOn {
 			duration = 0
 		}
 		return turnRuleOff(cmd, args[0], duration, *yes)
@@ -99,8 +99,8 @@ func turnRuleOff(cmd *cobra.Command, id string, duration time.Duration, yes bool
 	})
 }
 
-// noteRulesOff prints the rules that are still turned off in a set that has just come into force. A
-// rule can be off because it was turned off when the same set was in force earlier.
+// noteRulesOff lists the rules that are off in a newly activated set. They were turned off when the
+// same set was last active.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
 		note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, timeText(rule.UntilMs), rule.Rule)

@@ -22,7 +22,7 @@ type publicationJSON struct {
 	Hash     string        `json:"hash"`
 	Rules    int           `json:"rules"`
 	Warnings []warningJSON `json:"warnings"`
-	Summary  []string      `json:"summary"` // sentences about the differences from the set in force
+	Summary  []string      `json:"summary"` // differences from the active set
 	Trial    string        `json:"trial,omitempty"`
 }
 
@@ -37,7 +37,7 @@ add.`,
 	activate := cmd.Flags().Bool("activate", false, "also put it in force")
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := refuseUselessDraft(cmd, *activate); err != nil {
+		if err := validateDraftFlag(cmd, *activate); err != nil {
 			return err
 		}
 		program, source, err := compileFile(cmd, args[0])
@@ -46,12 +46,12 @@ add.`,
 		}
 		out := publicationJSON{State: "published", Hash: program.Hash().String(), Rules: len(program.Rules()), Warnings: warningsOf(program)}
 		noteWarnings(cmd, args[0], out.Warnings)
-		before, summary := noteReplacement(cmd, source)
+		activeVersion, summary := noteReplacement(cmd, source)
 		out.Summary = summary
 		trial := tryOnPastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, share(risk.DefaultStopLimit), before, trial)
+			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), activeVersion, trial)
 		}
 		if err := confirm(cmd, *yes, "Publish %q with %s to the whole network%s?", program.Name(), countText(len(program.Rules()), "rule"), activationText(cmd, *activate)); err != nil {
 			return err
@@ -63,7 +63,7 @@ add.`,
 					return err
 				}
 			}
-			if out.Version, err = publish(cmd, c, signer, source); err != nil {
+			if out.Version, err = publishRuleSet(cmd, c, signer, source); err != nil {
 				return err
 			}
 			if *activate {
@@ -78,17 +78,17 @@ add.`,
 	return cmd
 }
 
-// refuseUselessDraft returns an error for --draft without --activate. A single person may publish a
-// set, so no draft is needed for that. Only the activation needs a second person.
-func refuseUselessDraft(cmd *cobra.Command, activate bool) error {
+// validateDraftFlag rejects --draft without --activate, because only activation needs a second
+// signature.
+func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 	if writesDraft(cmd) && !activate {
 		return usagef("draft: to publish needs one key and puts nothing in force; leave out --draft, or add --activate to draft the activation")
 	}
 	return nil
 }
 
-// activationText returns the end of the question whether to publish a set. It says whether the set
-// also comes into force.
+// activationText returns the end of the publish prompt, which says whether the set will also be
+// activated.
 func activationText(cmd *cobra.Command, activate bool) string {
 	switch {
 	case !activate:
@@ -99,9 +99,9 @@ func activationText(cmd *cobra.Command, activate bool) string {
 	return ", and put it in force at once"
 }
 
-// publish publishes a set at once, even if the user has asked for a draft. The draft is only for
-// the activation, which needs a published set.
-func publish(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
+// publishRuleSet publishes a set immediately, even with --draft. The draft covers only the
+// activation, which requires a published set.
+func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
 	version, err := c.PublishRules(cmd.Context(), signer.Sending(), source)
 	if err == nil && writesDraft(cmd) {
 		note(cmd, "rule set %d is published, and not in force yet", version)
@@ -113,19 +113,18 @@ func (p publicationJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "rule set %d is %s (%s)\n", p.Version, p.State, countText(p.Rules, "rule"))
 }
 
-// readTimeout is the longest time for which the command waits for the set in force before it asks
-// the user.
-const readTimeout = 10 * time.Second
+// activeRulesTimeout limits the wait for the active rule set before the prompt is shown.
+const activeRulesTimeout = 10 * time.Second
 
-// noteReplacement prints how a set differs from the set in force, and returns the version of the
-// set in force. If no node answers, it prints no changes.
-func noteReplacement(cmd *cobra.Command, source []byte) (active uint32, summary []string) {
+// noteReplacement prints how source differs from the active set. It returns the active version and
+// the differences, or zero and no differences if no node answers.
+func noteReplacement(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
 	c, err := dial(cmd)
 	if err != nil {
 		return 0, []string{}
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(cmd.Context(), readTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), activeRulesTimeout)
 	defer cancel()
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
@@ -137,10 +136,10 @@ func noteReplacement(cmd *cobra.Command, source []byte) (active uint32, summary 
 
 type mergedRulesJSON struct {
 	publicationJSON
-	Before   uint32   `json:"before"` // version of the set to which the rules were added
+	Before   uint32   `json:"before"` // version that the rules were added to
 	Added    []string `json:"added"`
 	Replaced []string `json:"replaced"`
-	Source   string   `json:"source,omitempty"` // whole text of the new set, with --dry-run
+	Source   string   `json:"source,omitempty"` // full text of the new set; only with --dry-run
 }
 
 func newRulesAddCommand() *cobra.Command {
@@ -156,7 +155,7 @@ whole set would have had on the payments of the last day.`,
 	addTrialFlag(cmd)
 	dryRun := cmd.Flags().Bool("dry-run", false, "print the whole text and send nothing")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := refuseUselessDraft(cmd, *activate || *dryRun); err != nil {
+		if err := validateDraftFlag(cmd, *activate || *dryRun); err != nil {
 			return err
 		}
 		addition, err := readAddition(cmd, args[0])
@@ -178,7 +177,7 @@ whole set would have had on the payments of the last day.`,
 		trial := tryOnPastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, share(risk.DefaultStopLimit), out.Before, trial)
+			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), out.Before, trial)
 		}
 		if err := confirm(cmd, *yes, "Publish the whole set, now with %s, to the whole network%s?", countText(out.Rules, "rule"), activationText(cmd, *activate)); err != nil {
 			return err
@@ -198,8 +197,7 @@ func readAddition(cmd *cobra.Command, path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(cmd.InOrStdin(), risk.MaxRuleSetBytes+1))
 }
 
-// mergeWithActive adds rules to the set in force. It prints the changes, and the warnings that are
-// new.
+// mergeWithActive adds rules to the active set. It prints the changes and any new warnings.
 func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRulesJSON, error) {
 	out := mergedRulesJSON{publicationJSON: publicationJSON{State: "merged", Warnings: []warningJSON{}, Summary: []string{}}, Added: []string{}, Replaced: []string{}}
 	c, err := dial(cmd)
@@ -246,8 +244,8 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	return out, nil
 }
 
-// publishMerged publishes the merged set. If another set has come into force since the merge,
-// publishMerged returns an error, because the merged set lacks the changes of that other set.
+// publishMerged publishes the merged set. It fails if the active set changed since the merge,
+// because that change would be lost.
 func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, activate bool, trial *client.DraftTrial) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		signer.NoteTrial(trial)
@@ -263,7 +261,7 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 				return err
 			}
 		}
-		if out.Version, err = publish(cmd, c, signer, source); err != nil {
+		if out.Version, err = publishRuleSet(cmd, c, signer, source); err != nil {
 			return err
 		}
 		if out.State = "published"; activate {

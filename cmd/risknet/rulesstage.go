@@ -21,9 +21,9 @@ type ruleStageJSON struct {
 	Version      uint32   `json:"version"`
 	Stage        string   `json:"stage"`
 	Institutions []string `json:"institutions,omitempty"`
-	MayStop      float64  `json:"may_stop,omitempty"` // percent of all payments that the set is allowed to stop in addition to the set before
-	InForce      uint32   `json:"in_force"`           // version of the set that is in force after the command
-	Ended        uint32   `json:"ended,omitempty"`    // version of another set that was in a stage before, and no longer is
+	MayStop      float64  `json:"may_stop,omitempty"` // allowed increase in stopped payments, in percent
+	InForce      uint32   `json:"in_force"`           // active version after the command
+	Ended        uint32   `json:"ended,omitempty"`    // version whose staged rollout this command ended
 	Size         uint64   `json:"size"`
 }
 
@@ -50,13 +50,13 @@ all payments. ended is another set, whose stage the command has ended.`,
 		if _, err := strconv.ParseUint(args[0], 10, 32); err != nil {
 			return usagef("version: %q must be the number of a rule set; write the number first, as in risknet rules stage 3 shadow", args[0])
 		}
-		step, err := parseStage(args[1:])
+		params, err := parseStage(args[1:])
 		if err != nil {
 			return err
 		}
 		switch {
-		case step.Stage == risk.RulesAtSomeInstitutions || step.Stage == risk.RulesEverywhere:
-			step.StopLimit = uint32(*stopLimit)
+		case params.Stage == risk.RulesAtSomeInstitutions || params.Stage == risk.RulesEverywhere:
+			params.StopLimit = uint32(*stopLimit)
 		case cmd.Flags().Changed("may-stop"):
 			return usagef("may-stop: works only with a rule set that comes into force; leave it out for %s", args[1])
 		}
@@ -65,17 +65,17 @@ all payments. ended is another set, whose stage the command has ended.`,
 			if err != nil {
 				return err
 			}
-			if step.Version, err = chooseVersion(sets, args[:1]); err != nil {
+			if params.Version, err = chooseVersion(sets, args[:1]); err != nil {
 				return err
 			}
-			return moveRules(cmd, c, signer, sets, step, *yes)
+			return changeRulesStage(cmd, c, signer, sets, params, *yes)
 		})
 	}
 	return cmd
 }
 
-// parseStage reads the stage of a rule set: shadow, everywhere or off. If the user has given none of
-// these words, all words are names of institutions, at which the set comes into force.
+// parseStage parses a rollout stage: "shadow", "everywhere", "off", or a list of the institutions
+// at which the set becomes active.
 func parseStage(words []string) (*risk.StageRules, error) {
 	stages := map[string]risk.RulesStage{"off": risk.RulesNotStaged, "shadow": risk.RulesInShadow, "everywhere": risk.RulesEverywhere}
 	for _, word := range words {
@@ -91,37 +91,37 @@ func parseStage(words []string) (*risk.StageRules, error) {
 	return &risk.StageRules{Stage: risk.RulesAtSomeInstitutions, Institutions: slices.Compact(names)}, nil
 }
 
-// moveRules asks for a confirmation, and moves a rule set to a stage.
-func moveRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, step *risk.StageRules, yes bool) error {
-	if err := requireProtocol(cmd, c, firstProtocolWithStages, fmt.Sprintf("use risknet rules activate %d without --may-stop", step.Version)); err != nil {
+// changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
+func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.StageRules, yes bool) error {
+	if err := requireProtocol(cmd, c, firstProtocolWithStages, fmt.Sprintf("use risknet rules activate %d without --may-stop", params.Version)); err != nil {
 		return err
 	}
-	if err := verifyInstitutions(cmd, c, step.Institutions); err != nil {
+	if err := verifyInstitutions(cmd, c, params.Institutions); err != nil {
 		return err
 	}
-	question, err := stageQuestion(cmd, c, signer, sets, step)
+	question, err := stageQuestion(cmd, c, signer, sets, params)
 	if err != nil {
 		return err
 	}
 	if err := confirmRules(cmd, c, sets, yes, question); err != nil {
 		return err
 	}
-	receipt, err := signer.Do(cmd.Context(), step, nil, nil)
+	receipt, err := signer.Do(cmd.Context(), params, nil, nil)
 	if err != nil {
 		return err
 	}
-	out := ruleStageJSON{Version: step.Version, Stage: step.Stage.String(), Institutions: step.Institutions, MayStop: float64(step.StopLimit) / 10_000, InForce: sets.Active, Ended: endedStage(sets, step.Version), Size: receipt.Leaf + 1}
-	if step.Stage == risk.RulesEverywhere {
-		out.InForce = step.Version
-		if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == step.Version {
+	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimit) / 10_000, InForce: sets.Active, Ended: displacedVersion(sets, params.Version), Size: receipt.Leaf + 1}
+	if params.Stage == risk.RulesEverywhere {
+		out.InForce = params.Version
+		if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == params.Version {
 			noteRulesOff(cmd, current)
 		}
 	}
 	return emit(cmd, out, out.print)
 }
 
-// verifyInstitutions returns an error if no node belongs to one of the institutions. The user may
-// have misspelt an institution, or a stage.
+// verifyInstitutions returns an error if any of the institutions has no node. The name is then
+// probably a misspelled institution or stage.
 func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []string) error {
 	missing, err := explain.InstitutionsWithoutNodes(cmd.Context(), c, institutions)
 	if err != nil || len(missing) == 0 {
@@ -139,25 +139,25 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 		strings.Join(missing, ", "), rules.Suggest(strings.ToLower(missing[0]), validNames))
 }
 
-// stageQuestion returns the question with which the user confirms a new stage. If the set comes
-// into force, it first prints the changes.
-func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, step *risk.StageRules) (string, error) {
-	stopLimit, warning := share(step.StopLimit), endedStageWarning(sets, step.Version)
+// stageQuestion returns the confirmation prompt for a stage change. If the set becomes active
+// anywhere, it first prints the changes.
+func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.StageRules) (string, error) {
+	stopLimit, warning := percentage(params.StopLimit), displacementWarning(sets, params.Version)
 	switch {
-	case step.Stage == risk.RulesNotStaged:
-		return fmt.Sprintf("Stop running rule set %d, on every node?", step.Version), nil
-	case step.Stage == risk.RulesInShadow:
-		return fmt.Sprintf("Run rule set %d in shadow beside %d, on every node?%s", step.Version, sets.Active, warning), nil
-	case step.Version == sets.Active && step.Stage == risk.RulesAtSomeInstitutions:
+	case params.Stage == risk.RulesNotStaged:
+		return fmt.Sprintf("Stop running rule set %d, on every node?", params.Version), nil
+	case params.Stage == risk.RulesInShadow:
+		return fmt.Sprintf("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
+	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
 		return "", errors.New("version: is in force everywhere; to go back from it, use risknet rules rollback")
-	case step.Version == sets.Active:
-		return fmt.Sprintf("Let rule set %d, which is in force, stop %s more of all payments than the set before it, in place of %s?", step.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+	case params.Version == sets.Active:
+		return fmt.Sprintf("Let rule set %d, which is in force, stop %s more of all payments than the set before it, in place of %s?", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
-	trial, scope := previewRules(cmd, c, signer, sets, step.Version, stopLimit), "on every node"
-	if step.Stage == risk.RulesAtSomeInstitutions {
-		scope = "at " + strings.Join(step.Institutions, ", ")
+	trial, scope := previewRules(cmd, c, signer, sets, params.Version, stopLimit), "on every node"
+	if params.Stage == risk.RulesAtSomeInstitutions {
+		scope = "at " + strings.Join(params.Institutions, ", ")
 	}
-	return fmt.Sprintf("Put rule set %d in force %s, in place of %d?%s%s", step.Version, scope, sets.Active, warning, stopLimitText(stopLimit, sets.Active, trial)), nil
+	return fmt.Sprintf("Put rule set %d in force %s, in place of %d?%s%s", params.Version, scope, sets.Active, warning, stopLimitText(stopLimit, sets.Active, trial)), nil
 }
 
 func (s ruleStageJSON) print(w io.Writer) {
@@ -171,30 +171,29 @@ func (s ruleStageJSON) print(w io.Writer) {
 	default:
 		fmt.Fprintf(w, "rule set %d is in force\n", s.Version)
 	}
-	printEnded(w, s.Ended)
+	printDisplaced(w, s.Ended)
 }
 
-// Not more than one rule set can be in a stage at a time. If another set is in a stage now, that
-// stage ends when the set with the version next comes to a stage or into force. endedStage then
-// returns the version of the other set, and otherwise zero.
-func endedStage(sets *apiv1.RuleSetsResponse, next uint32) uint32 {
+// displacedVersion returns the staged rule set whose rollout would end if version next were staged
+// or activated, or zero if there is none. Only one set can be staged at a time.
+func displacedVersion(sets *apiv1.RuleSetsResponse, next uint32) uint32 {
 	if staged := sets.Staged.GetVersion(); staged != next && next != sets.Active {
 		return staged
 	}
 	return 0
 }
 
-// endedStageWarning returns a sentence for the question if the stage of another set ends, and
-// otherwise an empty text.
-func endedStageWarning(sets *apiv1.RuleSetsResponse, next uint32) string {
-	if ended := endedStage(sets, next); ended != 0 {
-		return fmt.Sprintf(" This ends the stage of rule set %d.", ended)
+// displacementWarning returns a sentence for the prompt if another set's rollout would end, and ""
+// otherwise.
+func displacementWarning(sets *apiv1.RuleSetsResponse, next uint32) string {
+	if displaced := displacedVersion(sets, next); displaced != 0 {
+		return fmt.Sprintf(" This ends the stage of rule set %d.", displaced)
 	}
 	return ""
 }
 
-func printEnded(w io.Writer, ended uint32) {
-	if ended != 0 {
-		fmt.Fprintf(w, "this ended the stage of rule set %d\n", ended)
+func printDisplaced(w io.Writer, displaced uint32) {
+	if displaced != 0 {
+		fmt.Fprintf(w, "this ended the stage of rule set %d\n", displaced)
 	}
 }

@@ -15,15 +15,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A trial calculates the answers that a rule set would have given to past payments. These constants
-// are for the trial that runs before the command asks the user for a confirmation.
+// A trial replays past payments against a rule set. These constants apply to the short trial that
+// runs before a confirmation prompt.
 const (
-	// nodeTrialSeconds is the time for which nodes work on the trial, in seconds.
+	// nodeTrialSeconds is the time budget that nodes get.
 	nodeTrialSeconds = 5
-	// firstTrialTimeout is the longest time for which the user waits for the trial. After that, the
-	// command asks its question without a result.
-	firstTrialTimeout = 8 * time.Second
-	// trialPeriod is the length of the period whose payments the trial uses. The period ends now.
+	// After previewTrialTimeout, the prompt is shown without a result.
+	previewTrialTimeout = 8 * time.Second
+	// trialPeriod is how far back the trial reaches.
 	trialPeriod = 24 * time.Hour
 )
 
@@ -31,30 +30,30 @@ func addTrialFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool("no-trial", false, "do not run the set over the payments of the last day first")
 }
 
-// tryOnPastDay tries a rule set on the payments of the last day, before the user is asked to
-// confirm it. It returns the result, or the reason why there is none.
+// tryOnPastDay runs a trial of a rule set on the last day's payments. It returns the result, or the
+// reason why there is none.
 func tryOnPastDay(cmd *cobra.Command, source []byte) *client.DraftTrial {
 	return tryRequestOnPastDay(cmd, sha256.Sum256(source), &apiv1.TryRulesRequest{Source: source})
 }
 
-// tryRequestOnPastDay does the same as tryOnPastDay, but also for a sharing policy. The hash identifies
-// the rule set or the policy.
-func tryRequestOnPastDay(cmd *cobra.Command, hash risk.Hash, in *apiv1.TryRulesRequest) *client.DraftTrial {
+// tryRequestOnPastDay is like tryOnPastDay, but accepts a request for either a rule set or a
+// sharing policy. The hash identifies that set or policy.
+func tryRequestOnPastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRequest) *client.DraftTrial {
 	out := &client.DraftTrial{Set: hash.String(), Text: explain.NotTried}
-	if isOff, _ := cmd.Flags().GetBool("no-trial"); isOff {
+	if noTrial, _ := cmd.Flags().GetBool("no-trial"); noTrial {
 		out.Text += ": " + "--no-trial was given"
 		return out
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), firstTrialTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), previewTrialTimeout)
 	defer cancel()
-	in.FromMs, in.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
-	result, err := askFirstTrial(ctx, cmd, in)
+	req.FromMs, req.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
+	result, err := requestTrial(ctx, cmd, req)
 	switch {
 	case err != nil:
 		out.Text += ": " + oneLine(err.Error())
 	case result.Payments.Payments > 0:
 		out.Text = explain.Trial(result.result).String()
-		if stopped, isKnown := explain.StoppedShare(result.result); isKnown {
+		if stopped, ok := explain.StoppedShare(result.result); ok {
 			out.Stopped = &stopped
 		}
 	case len(result.Missing) > 0:
@@ -66,15 +65,15 @@ func tryRequestOnPastDay(cmd *cobra.Command, hash risk.Hash, in *apiv1.TryRulesR
 	return out
 }
 
-func askFirstTrial(ctx context.Context, cmd *cobra.Command, in *apiv1.TryRulesRequest) (*trialJSON, error) {
+func requestTrial(ctx context.Context, cmd *cobra.Command, req *apiv1.TryRulesRequest) (*trialJSON, error) {
 	c, err := dial(cmd)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	result, err := c.AskTrial(ctx, in)
+	result, err := c.AskTrial(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return trialOf(result), nil
+	return newTrialJSON(result), nil
 }

@@ -38,31 +38,31 @@ payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		in := &apiv1.TryRulesRequest{Examples: *examples}
-		if in.FromMs, in.ToMs, err = trialSpan(*since, *until, wallclock.Now()); err != nil {
+		req := &apiv1.TryRulesRequest{Examples: *examples}
+		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
-		if in.Seconds, err = secondsWithin(*within); err != nil {
+		if req.Seconds, err = parseWithinFlag(*within); err != nil {
 			return err
 		}
-		if in.Source, err = readTrialSource(cmd, args[0]); err != nil {
+		if req.Source, err = readTrialSource(cmd, args[0]); err != nil {
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			result, err := c.AskTrial(cmd.Context(), in)
+			result, err := c.AskTrial(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
-			out := trialOf(result)
+			out := newTrialJSON(result)
 			return emit(cmd, out, func(w io.Writer) { out.print(w) })
 		})
 	}
 	return cmd
 }
 
-// readTrialSource returns the text of the rule set to try. If the text has only rules, readTrialSource adds them
-// to the set in force. It prints how the tried set differs from the set in force, because a set that
-// leaves out rules lets more payments through.
+// readTrialSource returns the source of the rule set to try. Bare rules are merged into the active
+// set. It also prints the differences from the active set, because omitted rules would let more
+// payments through.
 func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
 	read := readAnySource
 	if name == "-" {
@@ -77,7 +77,7 @@ func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
 		return []byte(merged.Source), err
 	}
 	compile := rules.Compile
-	if _, err := strconv.ParseUint(name, 10, 32); err != nil { // a new text, not a version
+	if _, err := strconv.ParseUint(name, 10, 32); err != nil { // a file rather than a version number
 		compile = func(source []byte) (*rules.Program, error) { return rules.CompileNew(source) }
 	}
 	if _, err := compile(source); err != nil {
@@ -87,19 +87,19 @@ func readTrialSource(cmd *cobra.Command, name string) ([]byte, error) {
 	return source, nil
 }
 
-// trialSpan reads the flags --since and --until. An empty --since is an error, because it probably comes from a
-// script with a variable that is not set.
-func trialSpan(since, until string, now time.Time) (start, end int64, err error) {
+// parseTrialPeriod parses --since and --until. An empty --since is rejected, because it usually
+// comes from an unset shell variable.
+func parseTrialPeriod(since, until string, now time.Time) (start, end int64, err error) {
 	if since == "" {
 		return 0, 0, usagef("since: is empty; leave it out for the last day, or give a time, such as 7d")
 	}
-	if start, end, err = parseSpan("until", since, until, now); err == nil && start > now.UnixMilli() {
+	if start, end, err = parsePeriodFlags("until", since, until, now); err == nil && start > now.UnixMilli() {
 		err = usagef("since: %s is in the future; give a time in the past", since)
 	}
 	return start, end, err
 }
 
-func secondsWithin(d time.Duration) (uint32, error) {
+func parseWithinFlag(d time.Duration) (uint32, error) {
 	if d < time.Second || d > 10*time.Minute {
 		return 0, usagef("within: must be 1s to 10m")
 	}

@@ -20,7 +20,7 @@ type paidOrder struct {
 	isSettled bool
 }
 
-// holdJSON is a hold in the form of the JSON API.
+// holdJSON is a hold as the JSON API returns it.
 type holdJSON struct {
 	ID       string `json:"id"`
 	Cursor   string `json:"cursor"`
@@ -31,10 +31,9 @@ type holdJSON struct {
 	Received bool   `json:"received"`
 }
 
-// settlementSystem is the command `settle ORDERS.csv ANSWERS` of the test scripts. It acts like the
-// settlement system of an acquirer: it reads the holds (requests not to pay out the money of an
-// order) that need an answer from the node, and answers them according to the orders in the file. It
-// ends after the given number of answers.
+// settlementSystem implements the script command `settle ORDERS.csv ANSWERS`, which simulates an
+// acquirer's settlement system. It polls the node for holds, which are requests not to pay out an
+// order yet, and answers them based on the orders in the file. It exits after ANSWERS answers.
 func settlementSystem() {
 	if err := settleHolds(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "settle:", err)
@@ -47,7 +46,7 @@ func settleHolds(file, count string) error {
 	if err != nil {
 		return err
 	}
-	expected, err := strconv.Atoi(count)
+	wantAnswers, err := strconv.Atoi(count)
 	if err != nil {
 		return err
 	}
@@ -55,14 +54,14 @@ func settleHolds(file, count string) error {
 	if err != nil {
 		return err
 	}
-	tls, err := profile.TLS()
+	tlsConfig, err := profile.TLS()
 	if err != nil {
 		return err
 	}
 	call := func(method string, in, out any) error {
-		return callJSON(&http.Client{Transport: &http.Transport{TLSClientConfig: tls, DisableKeepAlives: true}}, "https://"+profile.HTTP+"/risknet.v1.Holds/"+method, in, out)
+		return callJSON(&http.Client{Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true}}, "https://"+profile.HTTP+"/risknet.v1.Holds/"+method, in, out)
 	}
-	for answers, cursor := 0, "0"; answers < expected; {
+	for answerCount, cursor := 0, "0"; answerCount < wantAnswers; {
 		var list struct{ Holds []holdJSON }
 		if err := call("ListHolds", map[string]any{"toDo": true, "after": cursor, "waitMs": 10_000}, &list); err != nil {
 			return err
@@ -74,13 +73,13 @@ func settleHolds(file, count string) error {
 				return err
 			}
 			if answer == nil {
-				continue // a person decides
+				continue // left for a person to decide
 			}
 			if err := call("AnswerHold", answer, nil); err != nil {
 				return err
 			}
 			fmt.Println(h.Order, answer["answer"], answer["reason"])
-			answers++
+			answerCount++
 		}
 	}
 	return nil
@@ -96,7 +95,7 @@ func readOrders(file string) (paidOrders, error) {
 	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
 	orders := paidOrders{}
 	for _, row := range rows {
-		amount, _ := strconv.ParseInt(row[2], 10, 64) // the title line has no amount
+		amount, _ := strconv.ParseInt(row[2], 10, 64) // the header row has no amount
 		orders[row[0]] = paidOrder{row[1], amount, row[3] == "settled"}
 	}
 	return orders, err

@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-// TestShadowGuide runs the commands of docs/shadow.md. They need an institution in the stage shadow, in which it runs a
-// node but does not act on the answers yet.
+// TestShadowGuide runs the commands in docs/shadow.md. They need an institution in the "shadow"
+// stage, in which it runs a node but does not yet act on the answers.
 func TestShadowGuide(t *testing.T) {
-	typeGuideAfter(t, admissionCommands(t), shadowPage, 6)
+	runWholeGuideWithSetup(t, admissionCommands(t), shadowPage, 6)
 }
 
-// admissionCommands returns the commands of docs/operations.md that bring acme to the stage shadow, at ports that no
-// other page uses.
+// admissionCommands extracts from docs/operations.md the commands that advance acme to the "shadow"
+// stage. It changes the ports so that they do not clash with other pages.
 func admissionCommands(t *testing.T) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operations.md")

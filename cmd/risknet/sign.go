@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// signOptions has the flags of the commands that read, sign and send drafts.
+// signOptions holds the flags of the commands that read, sign and send drafts.
 type signOptions struct {
 	keys, subjects []string
 	yes, send      bool
@@ -91,20 +91,20 @@ func (o *signOptions) addFlags(cmd *cobra.Command) {
 	}
 }
 
-// A draft is a command that not all of the necessary persons have signed yet. openedDraft is a draft
-// that the user reads, signs or sends.
+// openedDraft is a draft loaded for reading, signing or sending. A draft is a command that needs
+// signatures from several people.
 type openedDraft struct {
 	file       string
 	draft      *client.CommandDraft
 	client     *client.Client
-	nodeDrafts *client.KeptDrafts // access to the node that has the draft; nil for a file
+	nodeDrafts *client.KeptDrafts // the node that stores the draft; nil for a file
 	out        draftJSON
 }
 
 type draftJSON struct {
 	File     string              `json:"file"`
 	Author   string              `json:"author"`
-	Comment  string              `json:"comment,omitempty"` // comment of the author of the draft; no signature covers it
+	Comment  string              `json:"comment,omitempty"` // the author's comment; not covered by any signature
 	Commands []commandEffectJSON `json:"commands"`
 	SignedBy []string            `json:"signed_by"`
 	ToSign   []string            `json:"to_sign"`
@@ -123,7 +123,7 @@ type itemOutcomeJSON struct {
 func (o *signOptions) openDraft(cmd *cobra.Command, file string) (*openedDraft, error) {
 	opened := &openedDraft{file: file}
 	var err error
-	if !isOnNode(file) { // a wrong file is reported even if no node answers
+	if !isNodeDraft(file) { // report a bad file even if no node answers
 		if opened.draft, err = readDraft(file); err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func (o *signOptions) openDraft(cmd *cobra.Command, file string) (*openedDraft, 
 	if opened.client, err = dial(cmd); err != nil {
 		return nil, err
 	}
-	if isOnNode(file) {
+	if isNodeDraft(file) {
 		err = opened.fetch(cmd, o.keys)
 	}
 	if err == nil {
@@ -158,11 +158,11 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	if err := verifyNetwork(d.client, &client.Author{Network: id}); err != nil {
 		return err
 	}
-	expected, err := parseSubjects(cmd, d.client, subjects)
+	expectedSubjects, err := parseSubjects(cmd, d.client, subjects)
 	if err != nil {
 		return err
 	}
-	explainer, err := newExplainer(cmd, d.client, expected)
+	explainer, err := newExplainer(cmd, d.client, expectedSubjects)
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	d.out = draftJSON{File: d.file, Author: explainer.Who(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range deeds {
-		d.out.Commands = append(d.out.Commands, deedOf(&deeds[i]))
+		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&deeds[i]))
 	}
 	return explainer.AllMet()
 }
@@ -246,7 +246,7 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 	return emit(cmd, opened.out, func(w io.Writer) { fmt.Fprintf(w, "signed %s; %s\n", file, opened.nextStep()) })
 }
 
-// nextStep returns a text that says who has to sign the draft next, or that it can be sent.
+// nextStep says which keys still need to sign the draft, or that it is ready to send.
 func (d *openedDraft) nextStep() string {
 	if len(d.out.ToSign) > 0 {
 		return fmt.Sprintf("key %s has to sign it too: risknet sign %s", strings.Join(d.out.ToSign, ", "), d.file)
@@ -289,13 +289,13 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 			note(cmd, "it is done, and the node still keeps the draft: %v", err)
 		}
 	}
-	refused := 0
+	refusedCount := 0
 	for _, receipt := range receipts {
 		d.out.Size = max(d.out.Size, receipt.Leaf+1)
 		for _, o := range receipt.Outcomes {
 			d.out.Outcomes = append(d.out.Outcomes, itemOutcomeJSON{o.Status, o.Listing, o.Refusal})
 			if o.Refusal != "" {
-				refused++
+				refusedCount++
 			}
 		}
 	}
@@ -305,8 +305,8 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 			fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s %s %s", o.ID, o.Status, o.Refusal), " "))
 		}
 	})
-	if refused > 0 {
-		return errors.Join(err, fmt.Errorf("draft: the network refused %d of %s; the reasons are above", refused, countText(len(d.out.Outcomes), "item")))
+	if refusedCount > 0 {
+		return errors.Join(err, fmt.Errorf("draft: the network refused %d of %s; the reasons are above", refusedCount, countText(len(d.out.Outcomes), "item")))
 	}
 	return err
 }

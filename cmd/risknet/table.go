@@ -16,15 +16,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tableFlags has the flags that are the same for all commands that read a table. The fields of the table differ, so
-// each command passes a function openTable for its own fields.
+// tableFlags holds the flags common to all commands that read a table. Each command supplies its
+// fields through an openTable function.
 type tableFlags struct {
 	columns             []string
 	format, sheet, zone string
-	// lists is true if the command also accepts plain lists, with one identifier on each line.
+	// lists is true if the command also accepts a plain list with one identifier per line.
 	lists bool
-	// defaultFormat is the format for a file whose content does not show its format. If it is
-	// empty, this format is CSV.
+	// defaultFormat applies if the format cannot be detected from the content. Empty means CSV.
 	defaultFormat client.Format
 }
 
@@ -35,7 +34,7 @@ const (
 	importFormats = "values, csv, ndjson, ipsum, un-xml or ofac-sdn (default: by the content)"
 )
 
-// addTableFlags adds the flags of every table, and says which formats the command takes.
+// addTableFlags adds the common table flags. The formats string is the usage text of --format.
 func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 	f := &tableFlags{lists: formats != tableFormats}
 	cmd.Flags().StringArrayVar(&f.columns, "column", nil, columnHelp)
@@ -45,7 +44,7 @@ func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 	return f
 }
 
-// refuseUnusedZone refuses --zone without a file, because --zone has no effect on times in flags.
+// refuseUnusedZone rejects --zone without a file, because it does not affect times given in flags.
 func (f *tableFlags) refuseUnusedZone(path string) error {
 	if path == "" && f.zone != "" {
 		return bilingualUsage("--zone 仅用于文件中的时间；请将时区写在时间后面，如 2026-12-31T10:00:00+08:00", "zone: works only with a --file; write the zone after the time, such as 2026-12-31T10:00:00+08:00")
@@ -56,14 +55,14 @@ func (f *tableFlags) refuseUnusedZone(path string) error {
 // openTable opens a file as a table with the fields of one command.
 type openTable func(io.Reader, client.RowOptions) (*client.RowReader, error)
 
-// open opens a table, and prints to standard error how the program reads it.
+// open opens a table and reports on standard error how it is interpreted.
 func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows openTable) (*client.RowReader, error) {
 	rows, err := f.openQuietly(in, openRows)
 	if err != nil {
 		return nil, err
 	}
 	if flag := cmd.Flags().Lookup("currency"); flag != nil && flag.Changed {
-		if code, isKnown := risk.Currencies.Named(strings.TrimSpace(flag.Value.String())); isKnown {
+		if code, ok := risk.Currencies.Named(strings.TrimSpace(flag.Value.String())); ok {
 			if err := rows.RefuseOtherCurrency(code); err != nil {
 				return nil, usageError{err}
 			}
@@ -73,8 +72,8 @@ func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows openTable) 
 	return rows, nil
 }
 
-// openQuietly opens a table like open, but prints nothing. It is used for the first reading of a
-// file that is read twice.
+// openQuietly is like open but prints nothing. It serves the first pass over a file that is read
+// twice.
 func (f *tableFlags) openQuietly(in io.Reader, openRows openTable) (*client.RowReader, error) {
 	o, err := f.options()
 	if err != nil {
@@ -87,7 +86,7 @@ func (f *tableFlags) openQuietly(in io.Reader, openRows openTable) (*client.RowR
 	return rows, err
 }
 
-// options returns the values of the flags as options for the reader of the table.
+// options converts the flags to reader options.
 func (f *tableFlags) options() (options client.RowOptions, err error) {
 	if options.Guess = f.format == ""; options.Guess {
 		options.Format = cmp.Or(f.defaultFormat, client.FormatCSV)
@@ -112,7 +111,7 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 	return options, nil
 }
 
-// noteTable prints one line about how the program reads the file. In a dry run, it also prints the
+// noteTable prints one line about how the file is interpreted. In a dry run, it also prints the
 // first rows.
 func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	var parts []string
@@ -120,11 +119,11 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 		parts = append(parts, "read as "+form)
 	}
 	if len(rows.OtherSheets) > 0 {
-		advice := "--sheet NAME takes one of them"
+		hint := "--sheet NAME takes one of them"
 		if sheet, _ := cmd.Flags().GetString("sheet"); sheet != listfile.AllSheets {
-			advice += ", and --sheet all takes all with a table"
+			hint += ", and --sheet all takes all with a table"
 		}
-		parts = append(parts, fmt.Sprintf("sheets that are not read: %s; %s", strings.Join(rows.OtherSheets, ", "), advice))
+		parts = append(parts, fmt.Sprintf("sheets that are not read: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
 	}
 	if n := rows.HiddenRows(); n > 0 {
 		parts = append(parts, fmt.Sprintf("hidden rows are read, too: %s", formatCount(n)))
@@ -134,44 +133,44 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 		parts = append(parts, fmt.Sprintf("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
 	if len(rows.Unused) > 0 {
-		parts = append(parts, "columns that are not used: "+strings.Join(rows.Unused, ", ")+"; add --column NAME=FIELD for each that you need"+keptColumns(rows))
+		parts = append(parts, "columns that are not used: "+strings.Join(rows.Unused, ", ")+"; add --column NAME=FIELD for each that you need"+identifierColumnsHint(rows))
 	}
 	if len(parts) > 0 {
 		note(cmd, "%s", strings.Join(parts, "; "))
 	}
-	if dry, _ := cmd.Flags().GetBool("dry-run"); dry && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-		for _, line := range client.PreviewRows(rows, shownRows) {
+	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
+		for _, line := range client.PreviewRows(rows, previewRowCount) {
 			note(cmd, "%s", line)
 		}
 	}
 }
 
-// noteRows prints which rows of a table were left out. It is called after the last row.
+// noteRows reports the rows that were skipped. Call it after the last row.
 func noteRows(cmd *cobra.Command, rows *client.RowReader) {
-	leftOut := rows.LeftOut()
-	for _, reason := range slices.SortedFunc(maps.Keys(leftOut), func(a, b string) int { return cmp.Or(leftOut[b]-leftOut[a], strings.Compare(a, b)) }) {
-		note(cmd, "left out (%s): %s", formatCount(leftOut[reason]), reason)
+	skipped := rows.LeftOut()
+	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
+		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
 	}
 	if len(rows.UnknownStates) > 0 {
 		note(cmd, "not known as a state, so these rows are not left out: %s", strings.Join(rows.UnknownStates, ", "))
 	}
 }
 
-// noteUndated warns that results in a file have no date. They count from now on, so an older file
-// that is sent later would replace newer results.
+// noteUndated warns about results without a date. They are stamped with the current time, so
+// sending an older file later would overwrite newer results.
 func noteUndated(cmd *cobra.Command, count int, column string) {
 	if count > 0 {
 		note(cmd, "results without a date (%s) get the present time; send files in the order in which they were written, or add a column %s", formatCount(count), column)
 	}
 }
 
-// shownRows is the number of rows that a dry run prints.
-const shownRows = 3
+// previewRowCount is the number of rows that a dry run prints.
+const previewRowCount = 3
 
-// If the user names a column of identifiers with --column, the program no longer finds other
-// columns of identifiers by itself. keptColumns returns the flags that the user must add to read
-// these other columns too.
-func keptColumns(rows *client.RowReader) string {
+// identifierColumnsHint lists the --column flags for the identifier columns that were detected
+// automatically. The user needs them, because specifying one identifier column turns off detection
+// of the others.
+func identifierColumnsHint(rows *client.RowReader) string {
 	var flags []string
 	for _, c := range rows.ReplaceableColumns() {
 		flags = append(flags, fmt.Sprintf("--column '%s=%s'", c.Name, c.Field))

@@ -20,15 +20,14 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// tableReader is a command that reads tables, with an example of a valid table.
+// tableReader describes how a command reads tables, with a valid example.
 type tableReader struct {
 	openRows     openTable
 	acceptsLists bool // the command also accepts plain lists of identifiers
 	table        []string
 }
 
-// tableReaders has every command that reads tables. TestTableReadersHasEachCommandThatReadsTables
-// fails if a command is missing here.
+// tableReaders lists every command that reads tables. TestTableReadersIsComplete enforces this.
 var tableReaders = func() map[string]tableReader {
 	payments := []string{"订单号,商户号,付款手机号,交易金额(元),币种,渠道名", "K-101,0102/7101,13800138101,58.00,CNY,app", "K-102,0102/7102,,60.50,CNY,qr"}
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
@@ -53,10 +52,10 @@ var tableReaders = func() map[string]tableReader {
 	}
 }()
 
-func TestTableReadersHasEachCommandThatReadsTables(t *testing.T) {
+func TestTableReadersIsComplete(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
-		// replay reads only one form of research data.
+		// replay reads only a single research data format.
 		if path := cmd.CommandPath(); cmd.Flags().Lookup("column") != nil && path != "risknet replay" {
 			if _, isListed := tableReaders[path]; !isListed {
 				t.Errorf("%s reads tables and is not in tableReaders", path)
@@ -74,8 +73,8 @@ func TestTableReadersHasEachCommandThatReadsTables(t *testing.T) {
 	visit(newRootCommand())
 }
 
-// read reads a table as the command does. It returns the cells of each row by field, and the text
-// that was printed to standard error.
+// read reads a table as the command would. It returns each row's cells by field, and the standard
+// error output.
 func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string, notes string, err error) {
 	cmd, out := &cobra.Command{}, &bytes.Buffer{}
 	cmd.SetErr(out)
@@ -110,7 +109,7 @@ func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string,
 	}
 }
 
-func areSameRows(a, b []map[string]string) bool {
+func equalRows(a, b []map[string]string) bool {
 	return slices.EqualFunc(a, b, maps.Equal[map[string]string, map[string]string])
 }
 
@@ -123,7 +122,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 		}
 		for name, text := range tables.AllFormats(t, command.table) {
 			rows, notes, err := command.read(text, tableFlags{})
-			if err != nil || !areSameRows(rows, want) {
+			if err != nil || !equalRows(rows, want) {
 				t.Errorf("%s, %s: %v, %v\nwant %v", path, name, rows, err, want)
 			}
 			if name == "a workbook" && !strings.Contains(notes, "十一月") {
@@ -133,23 +132,24 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 	}
 }
 
-// If a spreadsheet has a filter, the user may mean only the visible rows. But a table of payments
-// must be complete, so hidden rows are read too, and reported.
+// If a spreadsheet is filtered, the user may have meant only the visible rows, so some commands
+// refuse it. A table of payments must be complete, so the other commands read the hidden rows and
+// say so.
 func TestHiddenRowsAreReported(t *testing.T) {
 	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet decision outcome"}
 	for path, command := range tableReaders {
 		rows, notes, err := command.read(tables.FilteredWorkbook(t, command.table), tableFlags{})
 		switch {
 		case slices.Contains(refusingCommands, path) && (err == nil || !strings.Contains(err.Error(), "has hidden rows (1)")):
-			t.Errorf("%s reads hidden rows without a question: %v, %v", path, rows, err)
+			t.Errorf("%s: got %v, %v; want an error about hidden rows", path, rows, err)
 		case !slices.Contains(refusingCommands, path) && (err != nil || len(rows) != 2 || !strings.Contains(notes, "hidden rows are read, too: 1")):
 			t.Errorf("%s: %v, %q, %v", path, rows, notes, err)
 		}
 	}
 }
 
-// If a column is not used, a message advises the user to name it with --column. With the flags of this message, the
-// command must still read all columns that it has read without them.
+// The message about unused columns suggests --column flags. Following that advice must not drop any
+// column that was read before.
 func TestColumnAdviceKeepsOtherColumns(t *testing.T) {
 	unusedPattern := regexp.MustCompile(`columns that are not used: ([^;]+);`)
 	flagPattern := regexp.MustCompile(`--column '([^']+)'`)
@@ -168,7 +168,7 @@ func TestColumnAdviceKeepsOtherColumns(t *testing.T) {
 			}
 			rowsAfter, _, err := command.read(text, flags)
 			if err != nil {
-				continue // the command has no such field, and says so
+				continue // this command has no such field
 			}
 			for i, cells := range rowsBefore {
 				for name, cell := range cells {

@@ -9,26 +9,27 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// noteZone prints which time zone was assumed for times in a table that have no time zone. If all
-// times have one, the argument zone is nil. The assumed zone is usually the zone of this computer,
-// but the table may come from a place with another zone. So noteZone prints a warning if the rules in
-// force use another zone.
+// noteZone reports the time zone assumed for a table's times. A nil zone means that no assumption
+// was needed.
+//
+// The assumed zone is usually the local zone, but the table may come from elsewhere. If the active
+// rules use a different zone, the note becomes a warning.
 func noteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 	if zone == nil {
 		return
 	}
-	offset, isKnown := ruleOffset(cmd, c)
-	if _, seconds := time.Now().In(zone).Zone(); !isKnown || time.Duration(seconds)*time.Second == offset {
+	offset, ok := activeUTCOffset(cmd, c)
+	if _, seconds := time.Now().In(zone).Zone(); !ok || time.Duration(seconds)*time.Second == offset {
 		note(cmd, "times without a zone are read as those of %s", client.ZoneName(zone))
 		return
 	}
-	text := time.Now().In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
-	note(cmd, "warning: times without a zone are read as those of %s, and the rules in force count hours at UTC%s; if your times are in that zone, add --zone %s", client.ZoneName(zone), text, text)
+	offsetText := time.Now().In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
+	note(cmd, "warning: times without a zone are read as those of %s, and the rules in force count hours at UTC%s; if your times are in that zone, add --zone %s", client.ZoneName(zone), offsetText, offsetText)
 }
 
-// ruleOffset returns the utc_offset of the rule set in force. The second result is false if the set
-// cannot be read.
-func ruleOffset(cmd *cobra.Command, c *client.Client) (time.Duration, bool) {
+// activeUTCOffset returns the utc_offset of the active rule set. It returns false if the set cannot
+// be read.
+func activeUTCOffset(cmd *cobra.Command, c *client.Client) (time.Duration, bool) {
 	if c == nil {
 		return 0, false
 	}

@@ -35,18 +35,18 @@ their profile is in DIR/profiles. Start a running console again, so that it foll
 		if *duration <= 0 {
 			return usagef("by: must be more than 0, such as 25h or 3d")
 		}
-		p, err := testnet.Load(dir)
+		plan, err := testnet.Load(dir)
 		if err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 		defer cancel()
-		if err := errors.Join(p.Later(ctx, time.Duration(*duration)), wallclock.Follow(p.ProfileDir())); err != nil {
+		if err := errors.Join(plan.Later(ctx, time.Duration(*duration)), wallclock.Follow(plan.ProfileDir())); err != nil {
 			return err
 		}
 		now := wallclock.Now()
 		return emit(cmd, map[string]string{"now": now.Format(time.RFC3339)}, func(w io.Writer) {
-			if isTerminal(os.Stdout) { // scripts of earlier releases expect no output
+			if isTerminal(os.Stdout) { // scripts written for earlier releases expect no output
 				fmt.Fprintf(w, inLocale("it is now %s in the network\n", "网络当前时间：%s\n"), now.Format("2006-01-02 15:04"))
 			}
 		})
@@ -54,9 +54,9 @@ their profile is in DIR/profiles. Start a running console again, so that it foll
 	return cmd
 }
 
-// followTestClock sets the clock of the program to the clock of the profile's network, if that is a
-// test network in which time has passed. Commands that start networks or nodes ignore the profile,
-// although the environment may name one.
+// followTestClock adopts the clock of the profile's network, if it is a test network whose clock
+// was set ahead. Commands that start networks or nodes are exempt, because a profile from the
+// environment does not apply to them.
 func followTestClock(cmd *cobra.Command) error {
 	profile, _ := cmd.Flags().GetString("profile")
 	path := cmd.CommandPath()

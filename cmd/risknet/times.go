@@ -10,22 +10,22 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// parsePastSpan reads the beginning and the end of a period in the past, and returns them in Unix
-// ms. The period from 23:00 to 01:00 is one night, and from 10:02 to 10:02 it is one minute. If the
-// end is a date, the period includes that day.
-func parsePastSpan(from, to string, now time.Time) (first, end int64, err error) {
-	return parseSpan("to", from, to, now)
+// parsePastPeriod parses the start and end of a past period into Unix milliseconds. From 23:00 to
+// 01:00 means one night, and from 10:02 to 10:02 means one minute. If the end is a date, the period
+// includes that day.
+func parsePastPeriod(from, to string, now time.Time) (start, end int64, err error) {
+	return parsePeriodFlags("to", from, to, now)
 }
 
-// parseSpan reads a period like parsePastSpan. The argument flag is the name of the command-line
-// flag with the end of the period. Errors begin with it.
-func parseSpan(flag, from, to string, now time.Time) (start, end int64, err error) {
+// parsePeriodFlags is like parsePastPeriod, but errors about the end of the period refer to
+// endFlag.
+func parsePeriodFlags(endFlag, from, to string, now time.Time) (start, end int64, err error) {
 	if start, _, err = parsePastTime(from, now); err != nil {
 		return 0, 0, timeError("since", err)
 	}
 	end, isDay, err := parsePastTime(to, now)
 	if err != nil {
-		return 0, 0, timeError(flag, err)
+		return 0, 0, timeError(endFlag, err)
 	}
 	_, isTimeOfDay := parseTimeOfDay(to, now)
 	switch {
@@ -35,33 +35,32 @@ func parseSpan(flag, from, to string, now time.Time) (start, end int64, err erro
 		end = time.UnixMilli(end).AddDate(0, 0, 1).UnixMilli()
 	}
 	if end != 0 && end <= start || isTimeOfDay && end > now.Add(12*time.Hour).UnixMilli() {
-		return 0, 0, bilingualUsage("结束时间 %[2]s 早于开始时间 %[3]s，请对调", "%s: %s is before the beginning, %s; exchange them", flag, to, from)
+		return 0, 0, bilingualUsage("结束时间 %[2]s 早于开始时间 %[3]s，请对调", "%s: %s is before the beginning, %s; exchange them", endFlag, to, from)
 	}
 	return start, end, nil
 }
 
-// timeError returns the error for a flag whose text is not a valid time.
+// timeError returns the usage error for a flag with an invalid time.
 func timeError(flag string, err error) error {
 	return bilingualUsage("--%s 有误：%v", "%s: %v", flag, err)
 }
 
-// parseTimeOfDay reads a time of day, such as 18:00. It returns the last time before now at which
-// the clock showed this.
-func parseTimeOfDay(text string, now time.Time) (at time.Time, ok bool) {
+// parseTimeOfDay parses a time of day such as 18:00 and returns its most recent occurrence.
+func parseTimeOfDay(text string, now time.Time) (t time.Time, ok bool) {
 	for _, layout := range []string{"15:04", "15:04:05"} {
 		if parsed, err := time.Parse(layout, text); err == nil {
-			at = time.Date(now.Year(), now.Month(), now.Day(), parsed.Hour(), parsed.Minute(), parsed.Second(), 0, now.Location())
-			if at.After(now) {
-				at = at.AddDate(0, 0, -1)
+			t = time.Date(now.Year(), now.Month(), now.Day(), parsed.Hour(), parsed.Minute(), parsed.Second(), 0, now.Location())
+			if t.After(now) {
+				t = t.AddDate(0, 0, -1)
 			}
-			return at, true
+			return t, true
 		}
 	}
-	return at, false
+	return t, false
 }
 
-// parsePastTime reads a time of day, a duration before now, or a date. If the text means a whole
-// day, isDay is true.
+// parsePastTime parses a time of day, a duration before now, or a date. isDay reports whether the
+// text denotes a whole day.
 func parsePastTime(text string, now time.Time) (millis int64, isDay bool, err error) {
 	millis, zone, err := client.ParseLocalTime(resolvePastTime(text, now))
 	if err != nil {
@@ -70,55 +69,54 @@ func parsePastTime(text string, now time.Time) (millis int64, isDay bool, err er
 	return millis, zone != "", err
 }
 
-// resolvePastTime replaces a time of day, or a duration before now, by the time that it means. It
-// returns any other text unchanged, such as a date. All flags for times use resolvePastTime or
-// resolveFutureTime, so they accept the same texts.
+// resolvePastTime converts a time of day, or a duration before now, to an absolute time. Other
+// text, such as a date, is returned unchanged. All time flags go through resolvePastTime or
+// resolveFutureTime, so they accept the same syntax.
 func resolvePastTime(text string, now time.Time) string {
-	if at, ok := parseTimeOfDay(text, now); ok {
-		return millisText(at)
+	if t, ok := parseTimeOfDay(text, now); ok {
+		return millisText(t)
 	}
-	if d, ok := parseTimeSpan(text, now); ok {
+	if d, ok := parseRelativeDuration(text, now); ok {
 		return millisText(now.Add(-d))
 	}
 	return text
 }
 
-// resolveFutureTime does the same as resolvePastTime for times in the future.
+// resolveFutureTime is like resolvePastTime for times in the future.
 func resolveFutureTime(text string, now time.Time) string {
-	if at, ok := parseTimeOfDay(text, now); ok {
-		return millisText(at.AddDate(0, 0, 1))
+	if t, ok := parseTimeOfDay(text, now); ok {
+		return millisText(t.AddDate(0, 0, 1))
 	}
 	if _, _, periodErr := listfile.ParsePeriod(text, now); periodErr != nil {
-		return text // 1m may be a month or a minute
+		return text // ambiguous: "1m" could be a month or a minute
 	}
-	if d, ok := parseTimeSpan(text, now); ok {
+	if d, ok := parseRelativeDuration(text, now); ok {
 		return millisText(now.Add(d))
 	}
 	return text
 }
 
-// resolveReportTime returns the text of a flag of list import. If the flag is for a time, the text
-// is resolved by resolvePastTime or resolveFutureTime.
+// resolveReportTime resolves the value of a `list import` time flag as a past or future time,
+// depending on the flag. Other flags' values are returned unchanged.
 func resolveReportTime(flag, text string, now time.Time) string {
 	_, isTimeOfDay := parseTimeOfDay(text, now)
 	switch {
 	case slices.Contains([]string{"occurred-from", "occurred-to", "found", "source-date"}, flag):
 		return resolvePastTime(text, now)
-	case flag == "effective", flag == "review", flag == "expires" && isTimeOfDay: // the import itself reads a duration
+	case flag == "effective", flag == "review", flag == "expires" && isTimeOfDay: // the importer parses durations itself
 		return resolveFutureTime(text, now)
 	}
 	return text
 }
 
-// millisText returns a time as a text with the milliseconds since 1970. The text has at least 12
-// digits, because a shorter number would not be read as milliseconds. So any time before March 1973
-// becomes March 1973.
-func millisText(at time.Time) string {
-	return strconv.FormatInt(max(at.UnixMilli(), 100_000_000_000), 10)
+// millisText formats t as Unix milliseconds. Numbers with fewer than 12 digits would not be parsed
+// back as milliseconds, so earlier times are clamped to March 1973.
+func millisText(t time.Time) string {
+	return strconv.FormatInt(max(t.UnixMilli(), 100_000_000_000), 10)
 }
 
-// parseTimeSpan reads a duration, such as 2h, 30d or 3 months.
-func parseTimeSpan(text string, now time.Time) (time.Duration, bool) {
+// parseRelativeDuration parses a duration such as "2h", "30d" or "3 months".
+func parseRelativeDuration(text string, now time.Time) (time.Duration, bool) {
 	if d, err := client.ParseDuration(text); err == nil && d > 0 {
 		return d, true
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 const trialsPage = "../../docs/trials.md"
 
-// TestPageOfTrials runs the commands of the page about trials, and compares their output; see
+// TestPageOfTrials runs the commands in docs/trials.md and verifies their output; see
 // [TestTutorials].
 func TestPageOfTrials(t *testing.T) {
 	t.Parallel()

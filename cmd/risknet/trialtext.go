@@ -14,18 +14,18 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// coverageJSON describes the past payments that were used for a trial (a calculation of the answers
-// that a rule set would have given), or for counting how often each rule matched.
+// coverageJSON describes the past payments behind a trial or a count of rule hits. A trial replays
+// past payments against a rule set.
 type coverageJSON struct {
 	From         string        `json:"from"`
 	To           string        `json:"to"`
 	Payments     countJSON     `json:"payments"`
-	LeftOut      uint64        `json:"left_out"` // number of answers that are not kept any more
+	LeftOut      uint64        `json:"left_out"` // answers that are no longer stored
 	Institutions uint32        `json:"institutions"`
-	Quiet        uint32        `json:"quiet,omitempty"` // number of members that had few payments or none
+	Quiet        uint32        `json:"quiet,omitempty"` // members with few or no payments
 	Missing      []missingJSON `json:"missing"`
-	Cut          string        `json:"cut,omitempty"`          // why the period begins later than requested; empty if it does not
-	OutcomesCut  bool          `json:"outcomes_cut,omitempty"` // some outcomes are missing, because reading them took too long
+	Cut          string        `json:"cut,omitempty"`          // why the period was shortened, if it was
+	OutcomesCut  bool          `json:"outcomes_cut,omitempty"` // reading the outcomes timed out
 
 	reach *apiv1.Reach
 }
@@ -35,15 +35,15 @@ type missingJSON struct {
 	Why  string `json:"why"`
 }
 
-// countJSON is a number of payments. Members answer "few" instead of a small number. Few is the
-// number of members that have done so.
+// countJSON is a number of payments. Members report small counts only as "few"; Few is the number
+// of members that did so.
 type countJSON struct {
 	Payments uint64 `json:"payments"`
 	Few      uint32 `json:"few,omitempty"`
 }
 
-// tallyJSON counts payments that have something in common, such as the rule that stops them. It also
-// has the number of these payments for each way in which they ended.
+// tallyJSON counts a group of payments, such as all payments stopped by one rule, with a breakdown
+// by outcome.
 type tallyJSON struct {
 	Name string `json:"name,omitempty"`
 	countJSON
@@ -79,49 +79,49 @@ type trialJSON struct {
 	coverageJSON
 	InForce  uint32             `json:"in_force"`
 	Hash     string             `json:"hash"`
-	Passing  countJSON          `json:"passing"`           // payments that the set in force lets through
-	Stopped  changeJSON         `json:"stopped"`           // those of Passing that the tried set would stop
-	Released changeJSON         `json:"released"`          // payments that only the set in force stops
-	Blind    []tallyJSON        `json:"blind"`             // payments at which a counter that a rule reads did not exist yet, by rule
-	Unknown  *countJSON         `json:"unknown,omitempty"` // payments whose result under the tried policy cannot be known; nil for a rule set
+	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
+	Stopped  changeJSON         `json:"stopped"`           // passing payments that the new set would stop
+	Released changeJSON         `json:"released"`          // payments that only the active set stops
+	Blind    []tallyJSON        `json:"blind"`             // payments that predate a counter the rule needs, by rule
+	Unknown  *countJSON         `json:"unknown,omitempty"` // payments that a policy trial could not evaluate
 	Examples []trialExampleJSON `json:"examples"`
 
 	result *apiv1.TrialResult
 }
 
-func countOf(c *apiv1.Count) countJSON { return countJSON{c.GetPayments(), c.GetFew()} }
+func newCountJSON(c *apiv1.Count) countJSON { return countJSON{c.GetPayments(), c.GetFew()} }
 
-func tallyOf(t *apiv1.Tally) tallyJSON {
-	return tallyJSON{t.GetName(), countOf(t.GetAll()), countOf(t.GetApproved()), countOf(t.GetDeclined()), countOf(t.GetChargedBack()), countOf(t.GetConfirmedFraud()), countOf(t.GetConfirmedGood())}
+func newTallyJSON(t *apiv1.Tally) tallyJSON {
+	return tallyJSON{t.GetName(), newCountJSON(t.GetAll()), newCountJSON(t.GetApproved()), newCountJSON(t.GetDeclined()), newCountJSON(t.GetChargedBack()), newCountJSON(t.GetConfirmedFraud()), newCountJSON(t.GetConfirmedGood())}
 }
 
-// talliesOf returns the tallies, the largest first.
-func talliesOf(list []*apiv1.Tally) []tallyJSON {
+// sortedTallies converts tallies and sorts them, largest first.
+func sortedTallies(tallies []*apiv1.Tally) []tallyJSON {
 	out := []tallyJSON{}
-	for _, t := range list {
-		out = append(out, tallyOf(t))
+	for _, t := range tallies {
+		out = append(out, newTallyJSON(t))
 	}
 	slices.SortStableFunc(out, func(a, b tallyJSON) int { return cmp.Compare(b.Payments, a.Payments) })
 	return out
 }
 
-func changeOf(c *apiv1.Change) changeJSON {
-	return changeJSON{tallyOf(c.GetAll()), talliesOf(c.GetByRule()), talliesOf(c.GetByAdvice()), talliesOf(c.GetByChannel()), talliesOf(c.GetByAmount())}
+func newChangeJSON(c *apiv1.Change) changeJSON {
+	return changeJSON{newTallyJSON(c.GetAll()), sortedTallies(c.GetByRule()), sortedTallies(c.GetByAdvice()), sortedTallies(c.GetByChannel()), sortedTallies(c.GetByAmount())}
 }
 
-func coverageOf(r *apiv1.Reach) coverageJSON {
-	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: countOf(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), Quiet: r.GetQuiet(), Missing: []missingJSON{}, Cut: r.GetCut(), OutcomesCut: r.GetOutcomesCut(), reach: r}
+func newCoverageJSON(r *apiv1.Reach) coverageJSON {
+	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), Quiet: r.GetQuiet(), Missing: []missingJSON{}, Cut: r.GetCut(), OutcomesCut: r.GetOutcomesCut(), reach: r}
 	for _, m := range r.GetMissing() {
 		out.Missing = append(out.Missing, missingJSON{m.Name, m.Why})
 	}
 	return out
 }
 
-func trialOf(r *apiv1.TrialResult) *trialJSON {
-	out := &trialJSON{coverageJSON: coverageOf(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), Passing: countOf(r.Passing),
-		Stopped: changeOf(r.Stopped), Released: changeOf(r.Released), Blind: talliesOf(r.Blind), Examples: []trialExampleJSON{}, result: r}
+func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
+	out := &trialJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), Passing: newCountJSON(r.Passing),
+		Stopped: newChangeJSON(r.Stopped), Released: newChangeJSON(r.Released), Blind: sortedTallies(r.Blind), Examples: []trialExampleJSON{}, result: r}
 	if r.Unknown != nil {
-		out.Unknown = new(countOf(r.Unknown))
+		out.Unknown = new(newCountJSON(r.Unknown))
 	}
 	for _, e := range r.Examples {
 		out.Examples = append(out.Examples, trialExampleJSON{e.DecisionId, e.TransactionId, timeText(e.AtMs), e.Amount, e.Currency, e.Advice, append([]string{}, e.Rules...), e.Outcome, e.AtMs})
@@ -157,8 +157,8 @@ func (t *trialJSON) print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "rule %s may match more often: for %s of the payments, the counters that it reads did not exist yet\n", tally.Name, tally.countJSON)
 	}
-	t.Stopped.printBy(w, "would stop")
-	t.Released.printBy(w, "would let through")
+	t.Stopped.printBreakdown(w, "would stop")
+	t.Released.printBreakdown(w, "would let through")
 	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.Released.Few > 0 {
 		fmt.Fprintln(w, explain.FewMeans)
 	}
@@ -173,15 +173,15 @@ func (t *trialJSON) print(w io.Writer) {
 	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, lines)
 }
 
-// printBy prints numbers of payments by rule, advice, channel and amount. It leaves out rows for
-// which no member has given a number.
-func (c *changeJSON) printBy(w io.Writer, title string) {
+// printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows without a
+// numeric count.
+func (c *changeJSON) printBreakdown(w io.Writer, title string) {
 	var lines []table.Row
 	for _, group := range []struct {
-		name string
-		list []tallyJSON
+		name    string
+		tallies []tallyJSON
 	}{{"rule", c.ByRule}, {"advice", c.ByAdvice}, {"channel", c.ByChannel}, {"amount", c.ByAmount}} {
-		for _, t := range group.list {
+		for _, t := range group.tallies {
 			if t.Payments > 0 {
 				lines = append(lines, tallyRow(group.name+" "+t.Name, &t))
 			}

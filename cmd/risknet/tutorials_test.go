@@ -25,17 +25,15 @@ const (
 
 func tutorialPath(name string) string { return "../../docs/tutorials/" + name + ".md" }
 
-// inChinese returns the path of the Chinese page for an English one.
-func inChinese(path string) string { return strings.TrimSuffix(path, ".md") + ".zh-CN.md" }
+// chinesePagePath returns the path of a page's Chinese translation.
+func chinesePagePath(path string) string { return strings.TrimSuffix(path, ".md") + ".zh-CN.md" }
 
-// Each page has buildCommand once. The tests do not run it, because they have already built the
-// program.
+// buildCommand appears once on each page. The tests skip it, because the program is already built.
 const buildCommand = "go build -o risknet ./cmd/risknet\n"
 
-// TestTutorials runs all commands of each tutorial in one shell, as a reader would who types them.
-// The directory has the parts of a clone that the tutorials use. A block with a file name is saved
-// as this file. The text block after a block of commands has to show the whole output of these
-// commands; see [matchesOutput].
+// TestTutorials runs all commands of each tutorial in one shell, as a reader would. A code block
+// labeled with a file name is saved to that file. A text block that follows commands must show
+// their complete output; see [matchesOutput].
 func TestTutorials(t *testing.T) {
 	t.Parallel()
 	for _, name := range tutorials {
@@ -46,33 +44,33 @@ func TestTutorials(t *testing.T) {
 	}
 }
 
-// compareOutputs runs the blocks of a page, and compares their output with the output that the page
-// shows. With the flag -rewrite, it writes the new output into the page, in both languages.
+// compareOutputs runs a page's blocks and compares the actual output with the documented output.
+// With -rewrite, it updates the page in both languages.
 func compareOutputs(t *testing.T, path string, blocks []guideBlock) {
 	t.Helper()
 	comparePrintedOutputs(t, path, blocks, runBlocks(t, blocks))
 }
 
-func comparePrintedOutputs(t *testing.T, path string, blocks []guideBlock, printed []string) {
+func comparePrintedOutputs(t *testing.T, path string, blocks []guideBlock, actual []string) {
 	t.Helper()
 	updatedBlocks := slices.Clone(blocks)
 	for i, b := range blocks {
-		shown, hasOutput := "", i+1 < len(blocks) && blocks[i+1].kind == "text"
+		documented, hasOutput := "", i+1 < len(blocks) && blocks[i+1].kind == "text"
 		if hasOutput {
-			shown = blocks[i+1].text
+			documented = blocks[i+1].text
 		}
-		if !isShell(b) || matchesOutput(shown, printed[i]) {
+		if !isShell(b) || matchesOutput(documented, actual[i]) {
 			continue
 		}
-		t.Errorf("%s:%d: the commands print something else than the page shows\n%s--- shown\n%s--- printed\n%s", path, b.line, b.text, shown, printed[i])
+		t.Errorf("%s:%d: the output differs from the page\n%s--- shown\n%s--- printed\n%s", path, b.line, b.text, documented, actual[i])
 		if hasOutput {
-			updatedBlocks[i+1].text = withoutVariables(printed[i])
+			updatedBlocks[i+1].text = maskVolatile(actual[i])
 		}
 	}
 	if *rewrite {
 		replaceBlocks(t, path, updatedBlocks)
-		if _, err := os.Stat(inChinese(path)); err == nil {
-			replaceBlocks(t, inChinese(path), updatedBlocks)
+		if _, err := os.Stat(chinesePagePath(path)); err == nil {
+			replaceBlocks(t, chinesePagePath(path), updatedBlocks)
 		}
 	}
 }
@@ -95,7 +93,7 @@ func runBlocks(t *testing.T, blocks []guideBlock) []string {
 	t.Helper()
 	dir := makeCloneDir(t)
 	stopNetworkAtEnd(t, dir)
-	script := scriptOf(blocks)
+	script := buildScript(blocks)
 	if !strings.Contains(script, buildCommand) {
 		t.Fatalf("the page does not say %s", buildCommand)
 	}
@@ -104,10 +102,11 @@ func runBlocks(t *testing.T, blocks []guideBlock) []string {
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	return outputsOf(out, len(blocks))
+	return splitOutput(out, len(blocks))
 }
 
-// stopNetworkAtEnd stops the network of a page that failed before its last command.
+// stopNetworkAtEnd stops the test network during cleanup, in case the page fails before stopping
+// it.
 func stopNetworkAtEnd(t *testing.T, clone string) {
 	t.Cleanup(func() {
 		if p, err := testnet.Load(filepath.Join(clone, "try", "net")); err == nil {
@@ -118,8 +117,9 @@ func stopNetworkAtEnd(t *testing.T, clone string) {
 	})
 }
 
-// scriptOf prints a mark before each block, so that [outputsOf] can find the output of each.
-func scriptOf(blocks []guideBlock) string {
+// buildScript joins blocks into a script. The script prints a marker before each block for
+// [splitOutput].
+func buildScript(blocks []guideBlock) string {
 	script := ""
 	for i, b := range blocks {
 		script += fmt.Sprintf("echo '%s%d'\n", blockMark, i)
@@ -132,17 +132,17 @@ func scriptOf(blocks []guideBlock) string {
 	return script
 }
 
-func outputsOf(out string, blocks int) []string {
-	printed := make([]string, blocks)
-	for i := range printed {
+func splitOutput(out string, blockCount int) []string {
+	actual := make([]string, blockCount)
+	for i := range actual {
 		_, rest, _ := strings.Cut(out, fmt.Sprintf("%s%d\n", blockMark, i))
-		printed[i], _, _ = strings.Cut(rest, blockMark)
+		actual[i], _, _ = strings.Cut(rest, blockMark)
 	}
-	return printed
+	return actual
 }
 
-// makeCloneDir makes a directory with the parts of a clone that the tutorials use: the pages, the
-// examples, and the module for the program that the reader writes.
+// makeCloneDir creates a directory with the parts of a clone that the tutorials need: docs,
+// examples, and a go.work file for the reader's program.
 func makeCloneDir(t *testing.T) string {
 	t.Helper()
 	module, err := filepath.Abs("../..")
@@ -161,14 +161,14 @@ func makeCloneDir(t *testing.T) string {
 	return dir
 }
 
-var spaces = regexp.MustCompile(` +`)
+var spacesPattern = regexp.MustCompile(` +`)
 
-// matchesOutput reports whether the output on a page matches the real output. On the page, … stands
-// for text that differs in each run, or, alone on a line, for any number of lines. Several spaces
-// count as one, because the width of a column depends on its contents.
-func matchesOutput(shown, printed string) bool {
+// matchesOutput reports whether the documented output matches the actual output. In the documented
+// output, "…" matches any text within a line, or any number of lines if it stands alone. Runs of
+// spaces are collapsed, because column widths vary.
+func matchesOutput(documented, actual string) bool {
 	pattern := `^`
-	for line := range strings.Lines(shown) {
+	for line := range strings.Lines(documented) {
 		if line == "…\n" {
 			pattern += `(?:.*\n)*`
 			continue
@@ -180,21 +180,23 @@ func matchesOutput(shown, printed string) bool {
 		pattern += strings.Join(parts, `.*`) + `\n`
 	}
 	var text strings.Builder
-	for line := range strings.Lines(printed) {
+	for line := range strings.Lines(actual) {
 		text.WriteString(collapseSpaces(line) + "\n")
 	}
 	return regexp.MustCompile(pattern + `$`).MatchString(text.String())
 }
 
-func collapseSpaces(line string) string { return spaces.ReplaceAllString(strings.TrimSpace(line), " ") }
+func collapseSpaces(line string) string {
+	return spacesPattern.ReplaceAllString(strings.TrimSpace(line), " ")
+}
 
-// variables matches text that differs at each run: hashes and ids, times, ages, addresses and this test's
-// directory.
-var variables = regexp.MustCompile(`\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?|\b\d+ ?ms\b|127\.0\.0\.1:\d+|/\S*/try\b`)
+// volatilePattern matches text that changes between runs: hashes, ids, times, ages, addresses and
+// the test's directory.
+var volatilePattern = regexp.MustCompile(`\b[0-9a-f]{16,}\b|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?|\b\d+ ?ms\b|127\.0\.0\.1:\d+|/\S*/try\b`)
 
-func withoutVariables(printed string) string { return variables.ReplaceAllString(printed, "…") }
+func maskVolatile(actual string) string { return volatilePattern.ReplaceAllString(actual, "…") }
 
-// replaceBlocks replaces the text blocks of a page by the given ones.
+// replaceBlocks rewrites the text blocks of a page.
 func replaceBlocks(t *testing.T, path string, blocks []guideBlock) {
 	t.Helper()
 	page, err := os.ReadFile(path)
@@ -214,22 +216,21 @@ func replaceBlocks(t *testing.T, path string, blocks []guideBlock) {
 	}
 }
 
-// TestPagesHaveTheSameBlocksInBothLanguages compares the blocks of the Chinese pages with the English ones,
-// because only the English ones are run.
+// Only the English pages are run, so the Chinese pages must have identical blocks.
 func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 	pages := []string{integratingGuide, shadowPage}
 	for _, name := range tutorials {
 		pages = append(pages, tutorialPath(name))
 	}
 	for _, page := range pages {
-		english, chinese := readBlocks(t, page), readBlocks(t, inChinese(page))
+		english, chinese := readBlocks(t, page), readBlocks(t, chinesePagePath(page))
 		if len(english) != len(chinese) {
 			t.Errorf("%s has %d blocks, and in Chinese %d", page, len(english), len(chinese))
 			continue
 		}
 		for i, b := range english {
 			if c := chinese[i]; b.kind != c.kind || b.file != c.file || b.text != c.text {
-				t.Errorf("%s:%d is not the block of line %d in English\n%s--- English\n%s", inChinese(page), c.line, b.line, c.text, b.text)
+				t.Errorf("%s:%d is not the block of line %d in English\n%s--- English\n%s", chinesePagePath(page), c.line, b.line, c.text, b.text)
 			}
 		}
 	}
@@ -237,8 +238,8 @@ func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 
 func TestPageMatchesPrintedOutput(t *testing.T) {
 	for name, test := range map[string]struct {
-		shown, printed string
-		want           bool
+		documented, actual string
+		want               bool
 	}{
 		"equal texts":                          {"a b\n", "a b\n", true},
 		"wider columns":                        {" a  b\n", " a    b  \n", true},
@@ -252,11 +253,11 @@ func TestPageMatchesPrintedOutput(t *testing.T) {
 		"fewer lines than on the page":         {"a\nb\n", "a\n", false},
 		"a dot in the page":                    {"1.2\n", "1x2\n", false},
 	} {
-		if got := matchesOutput(test.shown, test.printed); got != test.want {
-			t.Errorf("%s: %t", name, got)
+		if got := matchesOutput(test.documented, test.actual); got != test.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
-	if got := withoutVariables("size 9, root 6675be0b07d8c184, age 104 ms at 2026-12-18T18:20:53Z\n"); got != "size 9, root …, age … at …\n" {
+	if got := maskVolatile("size 9, root 6675be0b07d8c184, age 104 ms at 2026-12-18T18:20:53Z\n"); got != "size 9, root …, age … at …\n" {
 		t.Error(got)
 	}
 }

@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// keepPrivate makes all files that this process creates accessible only to its own user.
+// keepPrivate makes new files accessible only to their owner.
 func keepPrivate() { syscall.Umask(0o077) }

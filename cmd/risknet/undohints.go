@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// undoHintsJSON has facts that the user should know before confirming an undo.
+// undoHintsJSON holds information that the user needs before confirming an undo.
 type undoHintsJSON struct {
 	Imports         []undoneImportJSON `json:"imports"`
-	UndoFirst       []string           `json:"first"`       // ranges of the ledger whose changes must be undone before, the newest first
-	RepeatedReports int                `json:"named_again"` // number of listings that another import has reported again without a change
+	UndoFirst       []string           `json:"first"`       // ledger ranges to undo first, newest first
+	RepeatedReports int                `json:"named_again"` // listings that another import reported again unchanged
 }
 
 type undoneImportJSON struct {
@@ -22,51 +22,50 @@ type undoneImportJSON struct {
 	Listings int    `json:"listings"`
 }
 
-func undoHintsOf(p *client.UndoPlan) undoHintsJSON {
-	out := undoHintsJSON{Imports: []undoneImportJSON{}, UndoFirst: []string{}, RepeatedReports: p.RepeatedReports}
-	for _, item := range p.Imports {
+func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
+	out := undoHintsJSON{Imports: []undoneImportJSON{}, UndoFirst: []string{}, RepeatedReports: plan.RepeatedReports}
+	for _, item := range plan.Imports {
 		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", item.From, item.To), item.At.UTC().Format(time.RFC3339), item.Listings})
 	}
-	for _, item := range p.UndoFirst {
+	for _, item := range plan.UndoFirst {
 		out.UndoFirst = append(out.UndoFirst, fmt.Sprintf("%d-%d", item.From, item.To))
 	}
 	return out
 }
 
-// shownImports is the largest number of lines that are printed about imports.
-const shownImports = 10
+const maxImportLines = 10
 
 // printImports prints the imports whose changes will be undone.
-func printImports(w io.Writer, p *client.UndoPlan) {
+func printImports(w io.Writer, plan *client.UndoPlan) {
 	now := wallclock.Now()
-	for i, item := range p.Imports {
-		if remaining := len(p.Imports) - i; i == shownImports-1 && remaining > 1 {
-			fmt.Fprintf(w, inLocale("and %s more imports and reports, the last one at %s\n", "另有 %s 次导入或报送，最后一次在 %s\n"), formatCount(remaining), timeWithZone(p.Imports[len(p.Imports)-1].At))
+	for i, item := range plan.Imports {
+		if remaining := len(plan.Imports) - i; i == maxImportLines-1 && remaining > 1 {
+			fmt.Fprintf(w, inLocale("and %s more imports and reports, the last one at %s\n", "另有 %s 次导入或报送，最后一次在 %s\n"), formatCount(remaining), timeWithZone(plan.Imports[len(plan.Imports)-1].At))
 			return
 		}
 		fmt.Fprintf(w, inLocale("%s, %s ago: changes of %s\n", "%s（%s前）：变更 %s 条名单记录\n"), timeWithZone(item.At), shortDuration(now.Sub(item.At)), inLocale(countText(item.Listings, "listing"), formatCount(item.Listings)))
 	}
 }
 
-// printHints prints what the user has to do before and after the undo. It also prints how the undo
-// changes the precision of the reporter (the share of its reports that were right).
-func (o *undoOptions) printHints(w io.Writer, p *client.UndoPlan) {
-	for i, item := range p.UndoFirst {
+// printHints prints the steps to take before and after the undo. It also shows the effect on the
+// reporter's precision, which is the share of its reports that were correct.
+func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
+	for i, item := range plan.UndoFirst {
 		text := client.UndoCommand(item.From, item.To)
 		if o.reporter != "" {
-			text += " --reporter " + p.Reporter.String()
+			text += " --reporter " + plan.Reporter.String()
 		}
 		fmt.Fprintf(w, "%s%s\n", inLocale([]string{"first run: ", "then: "}[min(i, 1)], []string{"请先执行：", "然后执行："}[min(i, 1)]), text)
 	}
-	if p.RepeatedReports > 0 {
+	if plan.RepeatedReports > 0 {
 		verb := "were"
-		if p.RepeatedReports == 1 {
+		if plan.RepeatedReports == 1 {
 			verb = "was"
 		}
-		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that list is right, import it again afterwards\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(p.RepeatedReports), timeWithZone(p.LastRepeatedAt))
+		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that list is right, import it again afterwards\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
 	}
-	if p.PrecisionAfter < p.Precision && !o.isAbuse && !o.endsAsErrors {
-		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports weigh less\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), p.Precision, p.PrecisionAfter)
+	if plan.PrecisionAfter < plan.Precision && !o.isAbuse && !o.endsAsErrors {
+		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports weigh less\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), plan.Precision, plan.PrecisionAfter)
 	}
 }
 
@@ -86,8 +85,7 @@ func shortDuration(d time.Duration) string {
 	return fmt.Sprintf(inLocale("%d days", "%d 天"), int(d.Hours()/24))
 }
 
-// unansweredText returns a text with the number of changes that were sent, but not answered, before
-// an undo was interrupted.
+// unansweredText describes the changes that were sent but not acknowledged before an interruption.
 func unansweredText(n int) string {
 	if n == 0 {
 		return ""

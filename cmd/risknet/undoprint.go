@@ -18,21 +18,21 @@ import (
 type undoJSON struct {
 	Reporter  string         `json:"reporter"`
 	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // ended listings; with --suspend or --resume, all changed ones
-	Restored  int            `json:"restored"`  // listings that get their earlier contents back
-	Returned  int            `json:"returned"`  // lifted listings that come back into force
-	Unchanged int            `json:"unchanged"` // listings that an earlier undo has already handled
-	Left      map[string]int `json:"left"`      // listings that stay as they are, by reason
+	Ended     int            `json:"ended"`     // with --suspend or --resume, all changed listings
+	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
+	Returned  int            `json:"returned"`  // lifted listings that are back in force
+	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
+	Left      map[string]int `json:"left"`      // skipped listings, by reason
 	Codes     map[string]int `json:"codes"`     // changed listings, by code
 	undoHintsJSON
 	Size uint64 `json:"size"`
 }
 
-// expectedUndo returns the numbers that the plan expects. A dry run prints them.
-func expectedUndo(p *client.UndoPlan) *undoJSON {
-	out := &undoJSON{Reporter: p.Reporter.String(), Range: fmt.Sprintf("%d-%d", p.From, p.To), Ended: p.NewListings.Total(), Restored: p.RevisedListings.Total(), Returned: p.LiftedListings.Total(),
-		Unchanged: p.AlreadyUndone, Left: maps.Clone(p.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: undoHintsOf(p)}
-	for _, counts := range []client.CodeCount{p.NewListings, p.RevisedListings, p.LiftedListings} {
+// expectedUndo returns the counts that the plan predicts. A dry run prints them.
+func expectedUndo(plan *client.UndoPlan) *undoJSON {
+	out := &undoJSON{Reporter: plan.Reporter.String(), Range: fmt.Sprintf("%d-%d", plan.From, plan.To), Ended: plan.NewListings.Total(), Restored: plan.RevisedListings.Total(), Returned: plan.LiftedListings.Total(),
+		Unchanged: plan.AlreadyUndone, Left: maps.Clone(plan.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: newUndoHintsJSON(plan)}
+	for _, counts := range []client.CodeCount{plan.NewListings, plan.RevisedListings, plan.LiftedListings} {
 		for code, n := range counts {
 			out.Codes[fmt.Sprintf("%02d", code)] += n
 		}
@@ -40,22 +40,22 @@ func expectedUndo(p *client.UndoPlan) *undoJSON {
 	return out
 }
 
-// withoutChanges sets the expected changes to zero, for a plan that finds nothing to do.
+// withoutChanges zeroes the counts, for a plan with nothing to do.
 func (out *undoJSON) withoutChanges() *undoJSON {
 	out.Ended, out.Restored, out.Returned = 0, 0, 0
 	return out
 }
 
-// add replaces the expected numbers by the numbers in the result of the undo.
-func (out *undoJSON) add(r client.UndoResult) {
-	out.Ended, out.Restored, out.Returned, out.Size = r.Ended, r.Restored, r.Returned, r.Size
-	out.Unchanged += r.Unchanged
-	for refusal, n := range r.Refused {
+// applyResult replaces the predicted counts with the actual result.
+func (out *undoJSON) applyResult(result client.UndoResult) {
+	out.Ended, out.Restored, out.Returned, out.Size = result.Ended, result.Restored, result.Returned, result.Size
+	out.Unchanged += result.Unchanged
+	for refusal, n := range result.Refused {
 		out.Left[refusal.String()] += n
 	}
 }
 
-// unchangedReasons has a text for each reason for which an undo leaves listings as they are; see
+// unchangedReasons describes each reason why an undo skips listings; see
 // [client.UndoPlan.UnchangedByReason].
 var unchangedReasons = []struct{ reason, english, chinese string }{
 	{"hub", "the hub has ended", "清算机构已终止"},
@@ -67,40 +67,40 @@ var unchangedReasons = []struct{ reason, english, chinese string }{
 }
 
 // print prints the planned changes, with the number of listings and their codes.
-func (o *undoOptions) print(w io.Writer, p *client.UndoPlan) {
+func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 	printLine := func(n int, noun, english, chinese string, counts client.CodeCount) {
 		if n > 0 {
 			fmt.Fprintf(w, "%s%s\n", inLocale(fmt.Sprintf(english, countText(n, noun)), fmt.Sprintf(chinese, formatCount(n))), codesText(counts))
 		}
 	}
-	printImports(w, p)
+	printImports(w, plan)
 	switch {
 	case o.suspend:
-		printLine(p.InForce(), "listing", "suspends %s", "暂停 %s 条名单记录", nil)
+		printLine(plan.InForce(), "listing", "suspends %s", "暂停 %s 条名单记录", nil)
 	case o.resume:
-		printLine(p.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
+		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
 	default:
-		printLine(p.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", p.NewListings)
+		printLine(plan.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", plan.NewListings)
 		if o.endsAsErrors {
 			break
 		}
-		printLine(p.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", p.RevisedListings)
-		printLine(p.LiftedListings.Total(), "lifted listing", "puts %s back in force", "使 %s 条已撤销的记录重新生效", p.LiftedListings)
+		printLine(plan.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", plan.RevisedListings)
+		printLine(plan.LiftedListings.Total(), "lifted listing", "puts %s back in force", "使 %s 条已撤销的记录重新生效", plan.LiftedListings)
 		if o.isAbuse {
-			printLine(p.EndedByEarlierUndo(), "listing", "calls %s abuse that an undo has ended", "将 %s 条已撤回的记录认定为滥用", nil)
+			printLine(plan.EndedByEarlierUndo(), "listing", "calls %s abuse that an undo has ended", "将 %s 条已撤回的记录认定为滥用", nil)
 		}
 	}
-	printLine(p.AlreadyUndone, "listing", "leaves %s that an earlier undo has taken back", "此前已撤回 %s 条", nil)
+	printLine(plan.AlreadyUndone, "listing", "leaves %s that an earlier undo has taken back", "此前已撤回 %s 条", nil)
 	for _, row := range unchangedReasons {
-		printLine(p.UnchangedByReason[row.reason], "listing", "leaves %s that "+row.english, "保留 %s 条："+row.chinese, nil)
+		printLine(plan.UnchangedByReason[row.reason], "listing", "leaves %s that "+row.english, "保留 %s 条："+row.chinese, nil)
 	}
 	if !o.suspend && !o.resume {
-		o.printHints(w, p)
+		o.printHints(w, plan)
 	}
 }
 
-// codesText returns a text with the risk codes of the counted listings, such as " (2,990 of code 12
-// Merchant fraud, 10 of code 03 …)".
+// codesText formats listing counts by risk code, such as " (2,990 code 12 Merchant fraud, 10 code
+// 03 …)".
 func codesText(counts client.CodeCount) string {
 	var parts []string
 	codes := slices.SortedFunc(maps.Keys(counts), func(a, b uint16) int {
@@ -123,26 +123,26 @@ func codesText(counts client.CodeCount) string {
 	return " (" + strings.Join(parts, ", ") + ")"
 }
 
-func (o *undoOptions) printResult(w io.Writer, r *client.UndoResult) {
+func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	switch {
 	case o.suspend:
-		fmt.Fprintf(w, inLocale("%s suspended", "已暂停 %s 条"), formatCount(r.Ended))
+		fmt.Fprintf(w, inLocale("%s suspended", "已暂停 %s 条"), formatCount(result.Ended))
 	case o.resume:
-		fmt.Fprintf(w, inLocale("%s in force again", "已恢复 %s 条"), formatCount(r.Ended))
+		fmt.Fprintf(w, inLocale("%s in force again", "已恢复 %s 条"), formatCount(result.Ended))
 	default:
-		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(r.Ended), formatCount(r.Restored), formatCount(r.Returned))
+		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Returned))
 	}
-	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), r.Size)
-	for _, refusal := range slices.Sorted(maps.Keys(r.Refused)) {
-		texts, isKnown := undoRefusals[refusal]
-		if !isKnown {
+	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), result.Size)
+	for _, refusal := range slices.Sorted(maps.Keys(result.Refused)) {
+		texts, ok := undoRefusals[refusal]
+		if !ok {
 			texts = [2]string{refusal.String(), refusal.String()}
 		}
-		fmt.Fprintf(w, inLocale("%s left: %s\n", "%s 条未处理：%s\n"), formatCount(r.Refused[refusal]), inLocale(texts[0], texts[1]))
+		fmt.Fprintf(w, inLocale("%s left: %s\n", "%s 条未处理：%s\n"), formatCount(result.Refused[refusal]), inLocale(texts[0], texts[1]))
 	}
 }
 
-// undoRefusals has the reasons, in English and Chinese, for which the network left listings as they are.
+// undoRefusals explains, in English and Chinese, why the network refused to undo a listing.
 var undoRefusals = map[risk.Refusal][2]string{
 	risk.Ended:         {"a complaint, the hub or an erasure has ended them", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
 	risk.NotFound:      {"their records have expired and are gone", "记录已过期删除"},
@@ -152,7 +152,8 @@ var undoRefusals = map[risk.Refusal][2]string{
 	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
 }
 
-// If the reporter has changed nothing in the range, addUndoChinese adds a Chinese text to the error.
+// addUndoChinese adds a Chinese translation to a NothingChangedError. Other errors are returned
+// unchanged.
 func addUndoChinese(err error) error {
 	changedErr, ok := errors.AsType[*client.NothingChangedError](err)
 	switch {
@@ -165,12 +166,11 @@ func addUndoChinese(err error) error {
 }
 
 // printUndo prints the command that undoes an import.
-func printUndo(w io.Writer, r client.ImportResult) {
-	if r.CanUndo {
-		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), r.UndoCommand())
+func printUndo(w io.Writer, result client.ImportResult) {
+	if result.CanUndo {
+		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), result.UndoCommand())
 	}
 }
 
-// noteUndo prints the command that undoes an import to standard error. It is used if the import was
-// interrupted.
-func noteUndo(cmd *cobra.Command, r client.ImportResult) { printUndo(cmd.ErrOrStderr(), r) }
+// noteUndo is like printUndo, but writes to standard error. It is used after an interrupted import.
+func noteUndo(cmd *cobra.Command, result client.ImportResult) { printUndo(cmd.ErrOrStderr(), result) }

@@ -13,8 +13,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// usageError is an error in the way the user has written the command. The program then ends with
-// status 2.
+// usageError is an error in the command line. It makes the program exit with status 2.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
@@ -26,32 +25,33 @@ func bilingualUsage(chinese, english string, args ...any) error {
 	return usageError{bilingual.Errorf(chinese, english, args...)}
 }
 
-// flagError converts cobra's error for a wrong flag to the form that all errors of this program have.
+// flagError rewrites cobra's flag errors in this program's standard form.
 func flagError(cmd *cobra.Command, err error) error {
-	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalid.GetFlag() != nil {
-		switch invalid.GetFlag().Value.(type) {
-		case *durationValue, *periodValue, *share:
-			return usagef("%s: %w; see %s --help", invalid.GetFlag().Name, errors.Unwrap(invalid), cmd.CommandPath())
+	if invalidErr, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalidErr.GetFlag() != nil {
+		switch invalidErr.GetFlag().Value.(type) {
+		case *durationValue, *periodValue, *percentage:
+			return usagef("%s: %w; see %s --help", invalidErr.GetFlag().Name, errors.Unwrap(invalidErr), cmd.CommandPath())
 		}
-		switch invalid.GetFlag().Value.Type() {
+		switch invalidErr.GetFlag().Value.Type() {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			problem := "must be a whole number"
 			if errors.Is(err, strconv.ErrRange) {
 				problem = "must be a smaller number"
 			}
-			return bilingualUsage("--%[1]s 须为整数且不能过大，不能是 %[3]q", "%[1]s: %[2]s, and is %[3]q; see %[4]s --help", invalid.GetFlag().Name, problem, invalid.GetValue(), cmd.CommandPath())
+			return bilingualUsage("--%[1]s 须为整数且不能过大，不能是 %[3]q", "%[1]s: %[2]s, and is %[3]q; see %[4]s --help", invalidErr.GetFlag().Name, problem, invalidErr.GetValue(), cmd.CommandPath())
 		}
 	}
-	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return bilingualUsage("没有名为 %[3]s 的参数：全部参数见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknown.GetSpecifiedName())
+	if unknownErr, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		return bilingualUsage("没有名为 %[3]s 的参数：全部参数见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknownErr.GetSpecifiedName())
 	}
-	if empty, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return bilingualUsage("参数 %[3]s 缺少取值：用法见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), empty.GetSpecifiedName())
+	if valueErr, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
+		return bilingualUsage("参数 %[3]s 缺少取值：用法见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), valueErr.GetSpecifiedName())
 	}
 	return usagef("%v; see %s --help", err, cmd.CommandPath())
 }
 
-// missingFlagsError returns an error that names the missing flags. It replaces cobra's own error.
+// missingFlagsError returns an error that lists the missing required flags, if any. It replaces
+// cobra's message.
 func missingFlagsError(cmd *cobra.Command) error {
 	var missing []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -69,7 +69,8 @@ func missingFlagsError(cmd *cobra.Command) error {
 		strings.Join(missing, ", "), strings.Join(missing, " and --"), strings.Join(missing, " 和 --"), cmd.CommandPath())
 }
 
-// exclusiveFlagsError returns an error if flags exclude each other. It replaces cobra's own error.
+// exclusiveFlagsError returns an error if mutually exclusive flags are set. It replaces cobra's
+// message.
 func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		for _, group := range f.Annotations["cobra_annotation_mutually_exclusive"] {
@@ -89,9 +90,9 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 
 // unknownCommandError replaces cobra's error for an unknown command. It returns any other error unchanged.
 func unknownCommandError(root *cobra.Command, err error) error {
-	text, unknown := strings.CutPrefix(err.Error(), "unknown command ")
+	text, isUnknown := strings.CutPrefix(err.Error(), "unknown command ")
 	quoted, quoteErr := strconv.QuotedPrefix(text)
-	if !unknown || quoteErr != nil {
+	if !isUnknown || quoteErr != nil {
 		return err
 	}
 	var names []string
@@ -107,7 +108,7 @@ func unknownCommandError(root *cobra.Command, err error) error {
 	return bilingualUsage("没有 %[1]s 这个命令，是否想用 %[3]s？", "%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
 }
 
-// lacksUnit reports whether the text of a duration is only a number, without a unit such as h or d.
+// lacksUnit reports whether a duration is a bare number without a unit such as h or d.
 func lacksUnit(text string) bool {
 	_, err := strconv.ParseUint(text, 10, 64)
 	return err == nil && text != "0"
@@ -117,17 +118,16 @@ func unitError(text string, err error) error {
 	return bilingual.Errorf("时长缺少单位：请写成 %[2]sd（天）、%[2]sh（小时）等", "%[1]w", err, text)
 }
 
-// usageInChinese returns a Chinese text that names the wrong part of a command, and the help for
-// the command.
+// usageInChinese returns a Chinese summary of a usage error, with a pointer to the help.
 func usageInChinese(cmd *cobra.Command, text string) string {
 	help := "用法见 " + cmd.CommandPath() + " --help"
 	field, problem, hasField := strings.Cut(text, ": ")
-	missing := strings.HasPrefix(problem, "is missing") || strings.HasPrefix(problem, "are missing")
+	isMissing := strings.HasPrefix(problem, "is missing") || strings.HasPrefix(problem, "are missing")
 	switch _, group, isGroup := strings.Cut(text, "at least one of the flags in the group ["); {
-	case isGroup: // this error has the text of package cobra
+	case isGroup: // this message comes from cobra
 		group, _, _ = strings.Cut(group, "]")
 		return "请使用以下参数之一：--" + strings.ReplaceAll(group, " ", "、--") + "；" + help
-	case hasField && missing:
+	case hasField && isMissing:
 		return "缺少参数：请用 --" + strings.ReplaceAll(field, ", ", " 和 --") + " 指定；" + help
 	case hasField && !strings.Contains(field, " "):
 		return "参数 " + field + " 有误：" + help

@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// versionFile is the text of version.txt. In an archive of the source, it has the time, the hash and the tag of the
-// commit, because `git archive` fills them in (see .gitattributes). In a clone, it has only placeholders.
+// versionFile is the content of version.txt. In a source archive, `git archive` fills in the
+// commit's time, hash and tag (see .gitattributes). In a clone, the file holds only placeholders.
 //
 //go:embed version.txt
 var versionFile string
@@ -28,8 +28,8 @@ func version() string {
 	return fmt.Sprintf("%s %s, protocol %d", sourceVersion(), runtime.Version(), risk.ProtocolVersion)
 }
 
-// sourceVersion returns the version of the source. Go knows it for a clone and for a module that it
-// has downloaded. For an unpacked archive, sourceVersion takes it from version.txt.
+// sourceVersion returns the module version. Go records it when building from a clone or a
+// downloaded module. For a source archive, it comes from version.txt.
 func sourceVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -44,11 +44,10 @@ func sourceVersion() string {
 	return source
 }
 
-// commitsAfterTag matches the text that `git describe` adds to the newest tag if the commit itself has no
-// tag.
+// commitsAfterTag matches the suffix that `git describe` appends for an untagged commit.
 var commitsAfterTag = regexp.MustCompile(`-\d+-g[0-9a-f]+$`)
 
-// archivedVersion returns the version that Go would give to the archived commit.
+// archivedVersion returns the version that Go would assign to the archived commit.
 func archivedVersion(text string) string {
 	commit, ok := parseArchived(text)
 	if !ok {
@@ -64,15 +63,15 @@ func archivedVersion(text string) string {
 	return module.PseudoVersion(semver.Major(lastTag), lastTag, commit.time, commit.hash[:12])
 }
 
-// An archivedCommit is the commit that an archive of the source was made of.
+// An archivedCommit is the commit from which a source archive was created.
 type archivedCommit struct {
 	time time.Time
 	hash string
-	tag  string // tag with the distance to it, as `git describe` writes it, or empty
+	tag  string // output of `git describe`; may be empty
 }
 
-// parseArchived reads what `git archive` has written into version.txt: the time of the commit in seconds, its hash, and
-// its description if there is a tag. It fails on the text of a clone, which has placeholders instead.
+// parseArchived parses version.txt: the commit time in Unix seconds, the hash and an optional tag
+// description. It returns false if the file still holds placeholders.
 func parseArchived(text string) (archivedCommit, bool) {
 	var seconds int64
 	var commit archivedCommit

@@ -8,13 +8,13 @@ import (
 )
 
 func TestWaitIgnoresOtherNodes(t *testing.T) {
-	row := func(name, role string, size uint64) *apiv1.StatusRow {
+	newRow := func(name, role string, size uint64) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: name, Role: role, Size: size, Lag: 20 - size}
 	}
-	list := []*apiv1.StatusRow{row("n1", "leader", 17), row("n2", "voter", 17), row("n3", "voter", 15), row("n4", "follower", 20)}
+	nodes := []*apiv1.StatusRow{newRow("n1", "leader", 17), newRow("n2", "voter", 17), newRow("n3", "voter", 15), newRow("n4", "follower", 20)}
 	for _, test := range []struct {
 		names []string
-		want  string // text about the missing leaves; empty if none are missing
+		want  string // substring of the lag message; empty for no lag
 	}{
 		{[]string{"n1", "n2"}, ""},
 		{[]string{"n2"}, ""},
@@ -22,8 +22,8 @@ func TestWaitIgnoresOtherNodes(t *testing.T) {
 		{[]string{"n2", "n4"}, "n2 is 3 leaves behind"},
 		{nil, "n1 is 3 leaves behind"},
 	} {
-		if missingText := describeMissing(list, test.names, 0); (missingText == "") != (test.want == "") || !strings.Contains(missingText, test.want) {
-			t.Errorf("%v: missing %q, want %q", test.names, missingText, test.want)
+		if got := describeMissing(nodes, test.names, 0); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			t.Errorf("%v: got %q, want %q", test.names, got, test.want)
 		}
 	}
 }
