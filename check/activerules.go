@@ -11,26 +11,27 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// FirstDay is the time after a new rule set came into force in which the former set also runs, to
-// find payments that only the new set stops.
+// FirstDay is how long the former rule set keeps running after a new set is activated. Comparing
+// the two reveals the payments that only the new set stops.
 const FirstDay = 24 * time.Hour
 
 const firstDay = int64(FirstDay / time.Millisecond)
 
-// activeRules has the compiled rule sets of a view. A braked rule is a rule of the new set that
-// stopped too many payments, so the former set's version of it runs instead; see [Checker.Brake].
-// activeRules is immutable.
+// activeRules holds the compiled rule sets of a [View]. It is immutable.
+//
+// If a rule of the new set stops too many payments, it is "braked": the former set's version of the
+// rule runs instead. See [Checker.Brake].
 type activeRules struct {
 	program  *rules.Program // the newest set that compiles; nil for none
 	rulesOff []RuleOff      // rules of program that are turned off
 
-	activeSince    int64          // Unix ms when program came into force; 0: no first day
+	activeSince    int64          // activation time in Unix ms; 0 disables the first day
 	stopLimit      uint32         // see [Batch]
 	formerSet      RuleSet        // the set before program; version 0 for none
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
 	formerProgram  *rules.Program // the compiled formerSet; nil while it is not needed
 	brakedRules    []string       // ids of braked rules in program
-	amountRules    []string       // ids of rules about the amount; see [signs]
+	amountRules    []string       // ids of rules that test the amount; see [signs]
 
 	stagedProgram *rules.Program         // a set that runs in shadow; nil for none
 	stagedNames   map[*rules.Rule]string // names of the rules of stagedProgram in verdicts
@@ -38,19 +39,18 @@ type activeRules struct {
 	periods []period // sorted by end; the last period never ends
 }
 
-// period has the programs that run until a given time.
+// period holds the programs that run until end, in Unix milliseconds.
 type period struct {
 	end           int64
-	program       *rules.Program // active set without braked rules and rules that are off; nil for none
-	replacements  *rules.Program // rules of the former set that replace braked rules; or nil
+	program       *rules.Program // the active set minus braked and disabled rules; may be nil
+	replacements  *rules.Program // former rules that replace braked rules; may be nil
 	formerProgram *rules.Program // the former set on the first day; else nil
 	wants         rules.Wants    // facts that these sets and the staged set read
 }
 
-// noActiveRules has no rule set. A new checker begins with it.
+// noActiveRules is the initial, empty value of a checker's rules.
 var noActiveRules = &activeRules{periods: []period{{end: math.MaxInt64}}}
 
-// periodAt returns the period that contains a time.
 func (a *activeRules) periodAt(now int64) *period {
 	i := 0
 	for now >= a.periods[i].end && i < len(a.periods)-1 {
@@ -59,18 +59,17 @@ func (a *activeRules) periodAt(now int64) *period {
 	return &a.periods[i]
 }
 
-// nextRules has the compiled rule sets of a batch. Another goroutine may brake rules between the
-// compilation and the moment at which the batch takes effect. So replace is called at that moment,
-// and sets the braked rules.
+// nextRules holds the compiled rule sets of a batch that has not taken effect yet. Another
+// goroutine may brake rules in the meantime, so the braked rules are filled in only by replace.
 type nextRules struct {
 	sets        activeRules  // without braked rules and periods
 	now         int64        // Unix milliseconds
-	replaced    *activeRules // the rule sets that replacement replaces
+	replaced    *activeRules // the last argument of replace; replacement is its result
 	replacement *activeRules
 }
 
-// compileRules compiles the rule sets of a batch. It returns nil if the batch has none, because
-// then the current sets stay.
+// compileRules compiles the rule sets of a batch. It returns nil if the batch has none, which means
+// that the current sets stay.
 func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 	if len(b.Rules) == 0 {
 		return nil
@@ -89,13 +88,13 @@ func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 	if b.StagedSet.Version != 0 {
 		staged, err := old.compile(b.StagedSet)
 		if err != nil {
-			c.reportRules(b.StagedSet.Version, program, err)
+			c.reportCompileError(b.StagedSet.Version, program, err)
 		} else {
 			sets.setStaged(staged)
 		}
 	}
 	if c.config.OnFirstDayPayment == nil {
-		sets.activeSince = 0 // without OnFirstDayPayment there is no first day
+		sets.activeSince = 0 // nobody would receive the comparison
 	}
 	return &nextRules{sets: sets, now: max(c.config.Now().UnixMilli(), b.Time)}
 }
@@ -107,9 +106,9 @@ func (a *activeRules) setStaged(staged *rules.Program) {
 	}
 }
 
-// replace returns the rule sets that replace old. Braked rules stay braked if the new program has
-// the same text and its stop limit is not higher. A second call with the same old returns the same
-// result.
+// replace returns the rule sets that take the place of old. Braked rules stay braked if the
+// program's text is unchanged and its stop limit was not raised. The result is cached for the same
+// old.
 func (n *nextRules) replace(old *activeRules) *activeRules {
 	if n.replacement == nil || n.replaced != old {
 		next := n.sets
@@ -122,24 +121,26 @@ func (n *nextRules) replace(old *activeRules) *activeRules {
 	return n.replacement
 }
 
-// prepare compiles the former set if it is needed, and makes the periods. A period ends when a rule
-// is turned on again, or when the first day is over. If the former set does not compile here, no
-// rule can be braked. The alarm about that set was raised when it came into force.
+// prepare compiles the former set if necessary and computes the periods. A period ends when a
+// disabled rule turns on again or when the first day is over.
+//
+// If the former set does not compile, no rule can be braked. The compile error is ignored, because
+// it was reported when that set was activated.
 func (a *activeRules) prepare(old *activeRules, now int64) {
 	if a.formerProgram = nil; a.formerSet.Version != 0 && (len(a.brakedRules) > 0 || now < a.activeSince+firstDay) {
 		a.formerProgram, _ = old.compile(a.formerSet)
 	}
 	a.amountRules = findAmountRules(a.program, a.formerProgram)
 	ends := []int64{math.MaxInt64}
-	for _, o := range a.rulesOff {
-		ends = append(ends, o.Until)
+	for _, ruleOff := range a.rulesOff {
+		ends = append(ends, ruleOff.Until)
 	}
 	if a.formerProgram == nil {
 		a.brakedRules = nil
 	} else {
 		ends = append(ends, a.activeSince+firstDay)
-		for _, o := range a.formerRulesOff {
-			ends = append(ends, o.Until)
+		for _, ruleOff := range a.formerRulesOff {
+			ends = append(ends, ruleOff.Until)
 		}
 	}
 	slices.Sort(ends)
@@ -174,10 +175,9 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	return p
 }
 
-// listReplacements returns the ids of the rules in the former set that run in place of the braked
-// rules. If the former set has no rule with the id of a braked rule, the braked rule may have
-// replaced rules with other ids. So all rules that are only in the former set run again too.
-// Otherwise, the payments that these rules stopped would pass.
+// listReplacements returns the ids of the former set's rules that run in place of the braked rules.
+// A braked rule with a new id may have superseded rules with other ids. In that case, all rules
+// that exist only in the former set run too, so that the payments they used to stop do not pass.
 func (a *activeRules) listReplacements() []string {
 	ids := slices.Clone(a.brakedRules)
 	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(a.formerProgram, id) }) {
@@ -195,11 +195,11 @@ func hasRule(program *rules.Program, id string) bool {
 	return slices.ContainsFunc(program.Rules(), func(r *rules.Rule) bool { return r.ID == id })
 }
 
-// offBefore returns the rules that are off in the last millisecond before a time.
+// offBefore returns the ids of the rules that stay off until the given time or longer.
 func offBefore(off []RuleOff, until int64) (ids []string) {
-	for _, o := range off {
-		if o.Until >= until {
-			ids = append(ids, o.Rule)
+	for _, ruleOff := range off {
+		if ruleOff.Until >= until {
+			ids = append(ids, ruleOff.Rule)
 		}
 	}
 	return ids
@@ -219,7 +219,7 @@ func (c *Checker) compileNewest(old *activeRules, sets []RuleSet) (*rules.Progra
 	if sets[0].Version == 0 {
 		return nil, 0
 	}
-	current, index, reason := old.program, -1, error(nil)
+	current, index, newestErr := old.program, -1, error(nil)
 	for i, set := range sets {
 		program, err := old.compile(set)
 		if err == nil {
@@ -227,27 +227,27 @@ func (c *Checker) compileNewest(old *activeRules, sets []RuleSet) (*rules.Progra
 			break
 		}
 		if i == 0 {
-			reason = err
+			newestErr = err
 		}
 	}
-	if reason != nil {
-		c.reportRules(sets[0].Version, current, reason)
+	if newestErr != nil {
+		c.reportCompileError(sets[0].Version, current, newestErr)
 	}
 	return current, index
 }
 
-// reportRules counts a set that does not compile here. It raises an alarm that names the version
-// that runs instead.
-func (c *Checker) reportRules(version uint32, current *rules.Program, err error) {
-	failed := &RulesError{Version: version, Err: err}
+// reportCompileError counts a set that does not compile on this node, and raises an alarm. current
+// is the program that runs instead.
+func (c *Checker) reportCompileError(version uint32, current *rules.Program, err error) {
+	rulesErr := &RulesError{Version: version, Err: err}
 	if current != nil {
-		failed.Running = current.Version
+		rulesErr.Running = current.Version
 	}
 	c.counters.rulesFailed.Add(1)
-	c.config.Alarm(failed)
+	c.config.Alarm(rulesErr)
 }
 
-// compile returns the program of a set. It reuses the program if the set runs already.
+// compile returns the program for a set, reusing one of a's programs if possible.
 func (a *activeRules) compile(set RuleSet) (*rules.Program, error) {
 	hash := risk.Hash(sha256.Sum256(set.Text))
 	for _, p := range []*rules.Program{a.program, a.formerProgram, a.stagedProgram} {

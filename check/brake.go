@@ -7,17 +7,18 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// FirstDayPayment describes a payment on the first day of a rule set. [Config.OnFirstDayPayment]
-// must not keep a reference to it, because the next check overwrites it.
+// FirstDayPayment describes a payment during the first day of a new rule set, when the former set
+// also runs for comparison. [Config.OnFirstDayPayment] must not retain it, because the next check
+// overwrites it.
 type FirstDayPayment struct {
 	Query *Query
 	// Payer and Payee are indexes in Query.Subjects. They are -1 if the payment has no such party.
 	// See [Query.PayerIndex].
 	Payer, Payee int
 	Time         int64 // Unix milliseconds
-	// Stops has the ids of the active rules that stop the payment. It is also empty if the listings
-	// or the former set (the rule set that was active before) would stop the payment without these
-	// rules. A rule stops a payment if its advice is stricter than observe.
+	// Stops lists the ids of the active rules that stop the payment, meaning that their advice is
+	// stricter than observe. It is empty if listings or the former set would have stopped the
+	// payment anyway.
 	Stops []string
 
 	Version   uint32 // of the active rule set
@@ -26,20 +27,21 @@ type FirstDayPayment struct {
 	StopLimit uint32 // see [Batch]
 }
 
-// Brake replaces rules of the active set by their versions in the former set (the rule set that was
-// active before), from the next check on. These rules are then called braked. If the former set has
-// no rule with the same id, the braked rule does not run at all. Perhaps such a rule has replaced
-// rules with other ids, so all rules that are only in the former set run again.
+// Brake reverts the rules with the given ids to their versions in the former rule set, starting
+// with the next check. Such rules are called braked. A braked rule that has no former version does
+// not run at all. Because it may have superseded other rules, all rules that exist only in the
+// former set then run again.
 //
-// The ids replace the ids of earlier calls. Without ids, all rules of the active set run. The brake
-// ends when a set with another text comes into force, or when a batch raises StopLimit. Brake does
-// nothing if text is not the hash of the active set, or if there is no former set. It takes
-// milliseconds for a large set.
-func (c *Checker) Brake(text risk.Hash, ids []string) {
+// Each call replaces the ids of the previous call, so an empty list releases the brake. The brake
+// also ends when a set with a different text is activated, or when a batch raises StopLimit.
+//
+// Brake does nothing if textHash is not the hash of the active set, or if there is no former set.
+// It takes milliseconds for a large set.
+func (c *Checker) Brake(textHash risk.Hash, ids []string) {
 	var old, next *activeRules
 	now := c.config.Now().UnixMilli()
 	c.change(func(v *View) bool {
-		if v.Program == nil || v.Program.Hash() != text || v.rules.formerSet.Version == 0 {
+		if v.Program == nil || v.Program.Hash() != textHash || v.rules.formerSet.Version == 0 {
 			return false
 		}
 		if v.rules != old {
@@ -65,11 +67,11 @@ func (a *activeRules) withBraked(ids []string, now int64) *activeRules {
 // BrakedRules returns the ids of the braked rules. The caller must not change the list.
 func (c *Checker) BrakedRules() []string { return c.Load().rules.brakedRules }
 
-// StopLimit returns the share of payments that the running set may stop in addition to the former
-// set, in millionths. See [Batch].
+// StopLimit returns the share of payments, in parts per million, that the active set may stop
+// beyond what the former set stops. See [Batch].
 func (v *View) StopLimit() uint32 { return v.rules.stopLimit }
 
-// reportFirstDay passes a payment of this node's own institution to [Config.OnFirstDayPayment].
+// reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment of this node's own institution.
 func (w *work) reportFirstDay(q *Query) {
 	if w.checker.config.OnFirstDayPayment == nil || q.Foreign != nil || !w.isPayment(&q.Payment) {
 		return
@@ -86,20 +88,20 @@ func (w *work) reportFirstDay(q *Query) {
 
 // isStoppedByFormer reports whether the former set stops the payment.
 func (w *work) isStoppedByFormer() bool {
-	former, d := w.period.formerProgram, &w.otherDecision
-	former.Decide(&w.facts, d)
-	stopped := d.Advice > risk.Observe
-	if !stopped && len(d.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
-		w.dropKnownWords(d)
-		stopped = former.Missed(&w.facts, d) != nil
+	former, decision := w.period.formerProgram, &w.otherDecision
+	former.Decide(&w.facts, decision)
+	stopped := decision.Advice > risk.Observe
+	if !stopped && len(decision.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
+		w.dropKnownWords(decision)
+		stopped = former.Missed(&w.facts, decision) != nil
 	}
-	clear(d.Unknown) // the words would keep the caller's query in memory
+	clear(decision.Unknown) // release the strings of the caller's query
 	return stopped
 }
 
-// appendStopping appends the ids of the active rules that stop the payment. If the advice for
-// errors stops payments, the ids include the rules that failed, and missedRule: a rule that might
-// match if a word of the payment were documented.
+// appendStopping appends the ids of the active rules that stop the payment. If the rule set's
+// on_error advice stops payments, rules that failed count too. So does w.missedRule, which could
+// not be decided because the payment has an unknown field value.
 func (w *work) appendStopping(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {
@@ -118,8 +120,8 @@ func (w *work) appendStopping(ids []string) []string {
 	return ids
 }
 
-// runStaged runs the staged set, which is a new rule set that is tried and does not change the
-// advice. It adds the rules that match or fail to the shadow rules of the verdict.
+// runStaged runs the staged set, a new rule set on trial that does not affect the advice. Rules
+// that match or fail are added to the verdict's Shadow list.
 func (w *work) runStaged(a *activeRules) {
 	a.stagedProgram.Decide(&w.facts, &w.otherDecision)
 	for _, list := range [...][]*rules.Rule{w.otherDecision.Fired, w.otherDecision.Failed, w.otherDecision.Shadow} {
@@ -127,12 +129,12 @@ func (w *work) runStaged(a *activeRules) {
 			w.verdict.Shadow = append(w.verdict.Shadow, a.stagedNames[r])
 		}
 	}
-	clear(w.otherDecision.Unknown) // the words would keep the caller's query in memory
+	clear(w.otherDecision.Unknown) // release the strings of the caller's query
 }
 
-// PayerIndex returns the index of the subject that identifies the payer, or -1. If there are several,
-// such as a card and a phone, it returns the identifier with the lowest kind. A device does not
-// identify a payer.
+// PayerIndex returns the index of the subject that identifies the payer, or -1. If there are
+// several, such as a card and a phone, it picks the lowest Kind. A device does not identify a
+// payer.
 func (q *Query) PayerIndex() int {
 	payer := -1
 	for i := range q.Subjects {

@@ -12,21 +12,23 @@ import (
 )
 
 // newRuleSet returns a rule set. Each line is a rule, such as "large deny payment.amount > 1000".
-func newRuleSet(version uint32, head string, lines ...string) RuleSet {
+func newRuleSet(version uint32, header string, lines ...string) RuleSet {
 	var b strings.Builder
-	b.WriteString("name: generated\n" + head + "\n")
-	if !strings.Contains(head, "on_error") {
+	b.WriteString("name: generated\n" + header + "\n")
+	if !strings.Contains(header, "on_error") {
 		b.WriteString("on_error: {pre: step_up, in: hold_funds, post: observe}\n")
 	}
 	b.WriteString("rules:\n")
 	for _, line := range lines {
-		words := strings.SplitN(line, " ", 3)
-		fmt.Fprintf(&b, "  - {id: %s, phase: [pre, in, post], advice: %s, when: '%s', reason: {en: why, zh: 原因}}\n", words[0], words[1], words[2])
+		fields := strings.SplitN(line, " ", 3)
+		fmt.Fprintf(&b, "  - {id: %s, phase: [pre, in, post], advice: %s, when: '%s', reason: {en: why, zh: 原因}}\n", fields[0], fields[1], fields[2])
 	}
 	return RuleSet{Version: version, Text: []byte(b.String())}
 }
 
-// firstDayTest is a checker on the first day of a rule set.
+// firstDayTest is a checker whose rule set was just activated. During the first day, the checker
+// reports payments that only the new set stops. A rule that stops too many can be "braked", which
+// reverts it to its version in the former set.
 type firstDayTest struct {
 	*Checker
 	now      time.Time
@@ -51,14 +53,14 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 }
 
 var (
-	somePayer = Key{risk.KindCard, risk.Token{1}}
-	somePayee = Key{risk.KindMerchant, risk.Token{2}}
-	badPayee  = Key{risk.KindMerchant, risk.Token{3}}
+	testPayer   = Key{risk.KindCard, risk.Token{1}}
+	testPayee   = Key{risk.KindMerchant, risk.Token{2}}
+	listedPayee = Key{risk.KindMerchant, risk.Token{3}}
 )
 
-// newPaymentQuery returns a query about a card payment, on a device, to a merchant.
+// newPaymentQuery returns a query for a card payment to a merchant.
 func newPaymentQuery(amount int64, payee Key) *Query {
-	q := queryFor(payee, Key{risk.KindWallet, risk.Token{4}}, somePayer, Key{risk.KindDevice, risk.Token{5}})
+	q := queryFor(payee, Key{risk.KindWallet, risk.Token{4}}, testPayer, Key{risk.KindDevice, risk.Token{5}})
 	for i := range q.Subjects[1:] {
 		q.Subjects[1+i].Role = risk.RolePayer
 	}
@@ -69,11 +71,11 @@ func newPaymentQuery(amount int64, payee Key) *Query {
 func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777", "gone deny payment.amount == 999")
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777", "fails deny 1 / (payment.amount - 5) > 2", "seen observe true")
-	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, badPayee)
-	foreign, lookUp, after, onboarding := newPaymentQuery(5000, somePayee), newPaymentQuery(0, somePayee), newPaymentQuery(5000, somePayee), newPaymentQuery(5000, somePayee)
-	foreign.Foreign, lookUp.Payment.Phase, after.Payment.Phase = &Foreign{}, risk.PhasePre, risk.PhasePost
+	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, listedPayee)
+	foreign, lookUp, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
+	foreign.Foreign, lookUp.Payment.Phase, post.Payment.Phase = &Foreign{}, risk.PhasePre, risk.PhasePost
 	onboarding.Payment.Phase, onboarding.Payment.Purpose = risk.PhasePre, risk.PurposeOnboarding
-	pre := newPaymentQuery(5000, somePayee)
+	pre := newPaymentQuery(5000, testPayee)
 	pre.Payment.Phase = risk.PhasePre
 	for _, test := range []struct {
 		name      string
@@ -81,17 +83,17 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 		stops     []string
 		isIgnored bool
 	}{
-		{"a payment that passes", newPaymentQuery(100, somePayee), nil, false},
-		{"a payment that only the new set stops", newPaymentQuery(5000, somePayee), []string{"large"}, false},
+		{"a payment that passes", newPaymentQuery(100, testPayee), nil, false},
+		{"a payment that only the new set stops", newPaymentQuery(5000, testPayee), []string{"large"}, false},
 		{"the same payment in phase pre", pre, []string{"large"}, false},
-		{"a rule that fails", newPaymentQuery(5, somePayee), []string{"fails"}, false},
-		{"a payment that both sets stop", newPaymentQuery(100_000, somePayee), nil, false},
-		{"a payment that both sets limit", newPaymentQuery(777, somePayee), nil, false},
-		{"a payment that only the former set stops", newPaymentQuery(999, somePayee), nil, false},
-		{"a payment that a listing stops", newPaymentQuery(5000, badPayee), nil, false},
+		{"a rule that fails", newPaymentQuery(5, testPayee), []string{"fails"}, false},
+		{"a payment that both sets stop", newPaymentQuery(100_000, testPayee), nil, false},
+		{"a payment that both sets limit", newPaymentQuery(777, testPayee), nil, false},
+		{"a payment that only the former set stops", newPaymentQuery(999, testPayee), nil, false},
+		{"a payment that a listing stops", newPaymentQuery(5000, listedPayee), nil, false},
 		{"a query of another institution", foreign, nil, true},
 		{"a look-up", lookUp, nil, true},
-		{"a payment that is over", after, nil, true},
+		{"a completed payment", post, nil, true},
 		{"the onboarding of a customer", onboarding, nil, true},
 	} {
 		checker.reported = nil
@@ -111,18 +113,18 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 		}
 	}
 	checker.reported, checker.now = nil, checker.now.Add(24*time.Hour)
-	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, somePayee)); len(checker.reported) > 0 || v.Advice != risk.Deny {
+	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee)); len(checker.reported) > 0 || v.Advice != risk.Deny {
 		t.Errorf("after the first day: reported %+v, the verdict is %+v", checker.reported, v)
 	}
 }
 
-// describeVerdict returns the advice, and the ids of the rules that led to it.
+// describeVerdict returns the advice followed by the ids of the rules that caused it.
 func describeVerdict(v *risk.Verdict) string {
-	text := []string{v.Advice.String()}
+	parts := []string{v.Advice.String()}
 	for _, r := range v.Reasons {
-		text = append(text, r.Rule)
+		parts = append(parts, r.Rule)
 	}
-	return strings.Join(text, " ")
+	return strings.Join(parts, " ")
 }
 
 func TestBrakedRulesRunAsInTheFormerSet(t *testing.T) {
@@ -131,40 +133,40 @@ func TestBrakedRulesRunAsInTheFormerSet(t *testing.T) {
 	active := newRuleSet(2, "utc_offset: \"+08:00\"\non_error: {pre: deny, in: deny, post: deny}",
 		"large deny payment.amount >= 1000", "night deny payment.hour == 8", "fails deny 1 / (payment.amount - 5) > 2", "new deny payment.amount == 7", "odd step_up payment.amount == 777")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
-	text, midnight := checker.Load().Program.Hash(), time.Date(2026, 7, 1, 0, 30, 0, 0, time.UTC).UnixMilli()
-	checkPayment := func(amount, at int64) string {
-		q := newPaymentQuery(amount, somePayee)
-		q.Payment.Time = at
+	textHash, midnight := checker.Load().Program.Hash(), time.Date(2026, 7, 1, 0, 30, 0, 0, time.UTC).UnixMilli()
+	checkPayment := func(amount, paymentTime int64) string {
+		q := newPaymentQuery(amount, testPayee)
+		q.Payment.Time = paymentTime
 		return describeVerdict(mustCheck(t, checker.Checker, q))
 	}
-	checkPayments := func() (all []string) {
+	checkPayments := func() (answers []string) {
 		for _, amount := range []int64{5000, 5, 7, 777, 100_000} {
-			all = append(all, checkPayment(amount, midnight+5*time.Hour.Milliseconds()))
+			answers = append(answers, checkPayment(amount, midnight+5*time.Hour.Milliseconds()))
 		}
-		return append(all, checkPayment(100, midnight))
+		return append(answers, checkPayment(100, midnight))
 	}
 	unbrakedAnswers := []string{"deny large", "deny rule_error", "deny new", "step_up odd", "deny large", "deny night"}
 	for _, step := range []struct {
-		name   string
-		text   risk.Hash
-		braked []string
-		want   []string
+		name     string
+		textHash risk.Hash
+		braked   []string
+		want     []string
 	}{
-		{"no rule is braked", text, nil, unbrakedAnswers},
+		{"no rule is braked", textHash, nil, unbrakedAnswers},
 		{"another text is braked", risk.Hash{1}, []string{"large"}, unbrakedAnswers},
-		{"one rule", text, []string{"large", "unheard-of"}, []string{"allow", "deny rule_error", "deny new", "step_up odd", "deny large", "deny night"}},
-		{"four rules", text, []string{"new", "night", "fails", "large"}, []string{"allow", "limit rule_error", "allow", "step_up odd", "deny large", "limit night"}},
-		{"the brake is released", text, nil, unbrakedAnswers},
+		{"one rule", textHash, []string{"large", "unheard-of"}, []string{"allow", "deny rule_error", "deny new", "step_up odd", "deny large", "deny night"}},
+		{"four rules", textHash, []string{"new", "night", "fails", "large"}, []string{"allow", "limit rule_error", "allow", "step_up odd", "deny large", "limit night"}},
+		{"the brake is released", textHash, nil, unbrakedAnswers},
 	} {
-		checker.Brake(step.text, step.braked)
+		checker.Brake(step.textHash, step.braked)
 		if got := checkPayments(); !slices.Equal(got, step.want) {
 			t.Errorf("%s: %q, want %q", step.name, got, step.want)
 		}
 	}
-	checker.Brake(text, []string{"large"})
-	q := newPaymentQuery(5000, somePayee)
+	checker.Brake(textHash, []string{"large"})
+	q := newPaymentQuery(5000, testPayee)
 	if v := mustCheck(t, checker.Checker, q); !slices.Equal(v.BrakedRules, []string{"large"}) || !slices.Equal(checker.BrakedRules(), v.BrakedRules) {
-		t.Errorf("braked are %v, by the verdict %v", checker.BrakedRules(), v.BrakedRules)
+		t.Errorf("got braked rules %v in the checker and %v in the verdict, want large", checker.BrakedRules(), v.BrakedRules)
 	}
 	traces, err := checker.Explain(q)
 	if err != nil || len(traces) != 5 {
@@ -175,15 +177,15 @@ func TestBrakedRulesRunAsInTheFormerSet(t *testing.T) {
 	}
 }
 
-// The active set has a new rule that refuses all payments, and lacks a rule of the former set.
-// While the new rule is braked, the rules of the former set stop the same payments as before.
+// The active set adds a rule that denies everything and drops the rule "large". While the new rule
+// is braked, the dropped rule must run again.
 func TestRulesReplacedByABrakedRuleRunAgain(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777")
 	active := newRuleSet(2, "", "everything deny true", "odd limit payment.amount == 778")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000})
 	checker.Brake(checker.Load().Program.Hash(), []string{"everything"})
 	for amount, want := range map[int64]risk.Advice{100: risk.Allow, 100_000: risk.Deny, 777: risk.Allow, 778: risk.Limit} {
-		if v := mustCheck(t, checker.Checker, newPaymentQuery(amount, somePayee)); v.Advice != want || !slices.Equal(v.BrakedRules, []string{"everything"}) {
+		if v := mustCheck(t, checker.Checker, newPaymentQuery(amount, testPayee)); v.Advice != want || !slices.Equal(v.BrakedRules, []string{"everything"}) {
 			t.Errorf("%d: %s, %v braked; want %s", amount, v.Advice, v.BrakedRules, want)
 		}
 	}
@@ -217,14 +219,14 @@ func TestBrakeEndsWithANewTextOrAHigherStopLimit(t *testing.T) {
 		checker.Brake(checker.Load().Program.Hash(), []string{"large"})
 		checker.now = checker.now.Add(72 * time.Hour) // the brake stays after the first day
 		checker.Absorb(test.batch)
-		v := mustCheck(t, checker.Checker, newPaymentQuery(5000, somePayee))
+		v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee))
 		if keepsBrake := len(v.BrakedRules) == 1 && v.Advice == risk.Allow; keepsBrake != test.keepsBrake || !keepsBrake && len(v.BrakedRules) > 0 {
-			t.Errorf("%s: %s, braked are %v", test.name, v.Advice, v.BrakedRules)
+			t.Errorf("%s: unexpected advice %s with braked rules %v", test.name, v.Advice, v.BrakedRules)
 		}
 	}
 }
 
-// It takes milliseconds to compile the rule sets of a batch. If rules are braked meanwhile, they
+// Compiling the rule sets of a batch takes milliseconds. Rules that are braked during that time
 // must stay braked.
 func TestRulesBrakedDuringCompilationStayBraked(t *testing.T) {
 	former, active := newRuleSet(1, "", "large deny payment.amount >= 100000"), newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777")
@@ -235,7 +237,7 @@ func TestRulesBrakedDuringCompilationStayBraked(t *testing.T) {
 	for _, braked := range [][]string{{"large"}, {"large", "odd"}} { // the second brake is set while the view changes
 		checker.Brake(checker.Load().Program.Hash(), braked)
 		if next := sets.replace(checker.Load().rules); !slices.Equal(next.brakedRules, braked) || len(next.rulesOff) != 1 {
-			t.Errorf("braked are %v, off are %v; want %v, and one rule off", next.brakedRules, next.rulesOff, braked)
+			t.Errorf("got braked rules %v and disabled rules %v; want %v, and one rule off", next.brakedRules, next.rulesOff, braked)
 		}
 	}
 }
@@ -255,8 +257,8 @@ func TestRulesCanBeBrakedAfterARestart(t *testing.T) {
 		c.Begin(newTestSource(), state)
 		for range 2 { // a restored state has the same rules, so the brake stays
 			c.Brake(c.Load().Program.Hash(), []string{"large"})
-			if v := mustCheck(t, c, newPaymentQuery(5000, somePayee)); v.Advice != risk.Allow || len(v.BrakedRules) != 1 {
-				t.Errorf("%s: %s, braked are %v", name, v.Advice, v.BrakedRules)
+			if v := mustCheck(t, c, newPaymentQuery(5000, testPayee)); v.Advice != risk.Allow || len(v.BrakedRules) != 1 {
+				t.Errorf("%s: unexpected advice %s with braked rules %v", name, v.Advice, v.BrakedRules)
 			}
 			if err := c.Reset(context.Background(), newTestSource(), state); err != nil {
 				t.Fatal(err)
@@ -268,16 +270,15 @@ func TestRulesCanBeBrakedAfterARestart(t *testing.T) {
 	}
 }
 
-// If the hub has turned off a rule, it does not run, neither from the active set nor from the
-// former one.
+// A rule that the hub turned off runs neither from the active set nor from the former set.
 func TestBrakedRuleThatIsOffDoesNotRun(t *testing.T) {
 	former, active := newRuleSet(1, "", "a deny payment.amount >= 1000", "b deny payment.amount >= 1000"), newRuleSet(2, "", "a deny true", "b deny true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, Off: []RuleOff{{"a", startTime + 100}}, FormerRulesOff: []RuleOff{{"b", startTime + 200}}})
 	checker.Brake(checker.Load().Program.Hash(), []string{"a", "b"})
-	for after, want := range map[int64]string{0: "allow", 100: "deny a", 200: "deny a b", 2 * firstDay: "deny a b"} {
-		checker.now = time.UnixMilli(startTime + after)
-		if got := describeVerdict(mustCheck(t, checker.Checker, newPaymentQuery(5000, somePayee))); got != want {
-			t.Errorf("after %d ms: %s, want %s", after, got, want)
+	for elapsed, want := range map[int64]string{0: "allow", 100: "deny a", 200: "deny a b", 2 * firstDay: "deny a b"} {
+		checker.now = time.UnixMilli(startTime + elapsed)
+		if got := describeVerdict(mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee))); got != want {
+			t.Errorf("after %d ms: %s, want %s", elapsed, got, want)
 		}
 	}
 }
@@ -286,20 +287,20 @@ func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 	former, active := newRuleSet(1, "", "large deny payment.amount >= 100000"), newRuleSet(2, "", "large deny payment.amount >= 1000")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{3, []byte("no set")}, active, former}, FormerSet: active, ActiveSince: startTime})
-	mustCheck(t, checker.Checker, newPaymentQuery(5000, somePayee))
+	mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee))
 	if len(checker.reported) != 1 || checker.reported[0].Version != 2 || !slices.Equal(checker.reported[0].Stops, []string{"large"}) {
 		t.Errorf("reported %+v", checker.reported)
 	}
 }
 
-// A word, such as the channel kiosk, can be in a rule of the former set, and in no rule of the
-// active one. The active set then does not know it, and stops a payment with this word if a rule
-// might match with another word. While that rule is braked, such payments must pass again.
+// Only the former set mentions the channel "kiosk". To the active set it is an unknown value, so
+// the rule "web" cannot be decided and stops the payment. While that rule is braked, the payment
+// must pass again.
 func TestWordsOfTheFormerSetAreKnownWhileRulesAreBraked(t *testing.T) {
 	former := newRuleSet(1, "", "home observe payment.channel == \"kiosk\"", "web deny payment.channel == \"fax\"")
 	active := newRuleSet(2, "", "web deny payment.channel == \"fax\"")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
-	q := newPaymentQuery(50, somePayee)
+	q := newPaymentQuery(50, testPayee)
 	q.Payment.Channel = "kiosk"
 	if v := mustCheck(t, checker.Checker, q); v.Advice != risk.HoldFunds || !slices.Equal(checker.reported[0].Stops, []string{"web"}) {
 		t.Errorf("%s, reported %+v", v.Advice, checker.reported)
@@ -309,16 +310,16 @@ func TestWordsOfTheFormerSetAreKnownWhileRulesAreBraked(t *testing.T) {
 		t.Errorf("while the rule is braked: %+v", v)
 	}
 	if q.Payment.Channel = "stall"; mustCheck(t, checker.Checker, q).Advice != risk.HoldFunds {
-		t.Error("a payment with a word that neither set knows passes")
+		t.Error("a payment with a channel unknown to both sets was not held")
 	}
 }
 
-// On the first day, a node also counts payments if only rules of the former set read the counts.
+// During the first day, payments are counted even if only the former set reads the counts.
 func TestPaymentsAreCountedForTheFormerSet(t *testing.T) {
 	former, active := newRuleSet(1, "", "often limit payer.count_1h >= 2"), newRuleSet(2, "", "all deny true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
 	for i := range 4 {
-		q := newPaymentQuery(100, somePayee)
+		q := newPaymentQuery(100, testPayee)
 		q.Payment.TransactionID = fmt.Sprint(i)
 		mustCheck(t, checker.Checker, q)
 		if isNewlyStopped := len(checker.reported[i].Stops) > 0; isNewlyStopped != (i < 2) {
@@ -332,17 +333,17 @@ func TestStagedSetDoesNotChangeTheAdvice(t *testing.T) {
 	staged := newRuleSet(2, "", "odd limit payment.amount == 777", "large deny payment.amount >= 1000", "fails deny 1 / (payment.amount - 5) > 2", "often deny payer.count_1h >= 2")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active}, StagedSet: staged})
 	for i, want := range []struct {
-		amount int64
-		text   string
+		amount  int64
+		verdict string
 	}{{777, "limit odd [odd@2]"}, {5, "allow [fails@2]"}, {5000, "allow [large@2 often@2]"}} {
-		q := newPaymentQuery(want.amount, somePayee)
+		q := newPaymentQuery(want.amount, testPayee)
 		q.Payment.TransactionID = fmt.Sprint(i)
-		if v := mustCheck(t, checker.Checker, q); fmt.Sprint(describeVerdict(v), " ", v.Shadow) != want.text {
-			t.Errorf("%d: %s %v, want %s", want.amount, describeVerdict(v), v.Shadow, want.text)
+		if v := mustCheck(t, checker.Checker, q); fmt.Sprint(describeVerdict(v), " ", v.Shadow) != want.verdict {
+			t.Errorf("%d: %s %v, want %s", want.amount, describeVerdict(v), v.Shadow, want.verdict)
 		}
 	}
 	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{staged, active}, FormerSet: active, ActiveSince: startTime})
-	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, somePayee)); v.Advice != risk.Deny || len(v.Shadow) > 0 {
+	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee)); v.Advice != risk.Deny || len(v.Shadow) > 0 {
 		t.Errorf("after the staged set has become active: %+v", v)
 	}
 }

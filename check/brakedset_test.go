@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Braking some rules has the same effect as a rule set in which their author has restored their
-// former text. The test compares answers, counts of payments, and explanations.
+// Braking rules reverts them to the former rule set. The result must equal a rule set in which
+// those rules were reverted by hand. The test compares answers, payment counts and explanations.
 func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 	conditions := rapid.SampledFrom([]string{"payment.amount > 5000", "payment.amount < 700", "payee.listed && payment.amount >= 100",
 		"any.listed", "1000 / payment.amount > 2", "payment.hour < 12", "payer.count_1h >= 2", "payer.amount_24h > 9000", "payee.parties_1h >= 1",
@@ -28,13 +28,13 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 			}
 			oldLine, newLine := draw("former"), draw("new")
 			activeLines = append(activeLines, newLine)
-			hadBefore := rapid.Bool().Draw(t, "had before")
-			if hadBefore {
+			isInFormerSet := rapid.Bool().Draw(t, "had before")
+			if isInFormerSet {
 				formerLines = append(formerLines, oldLine)
 			}
 			if rapid.Bool().Draw(t, "braked") {
 				braked = append(braked, id)
-				if newLine = ""; hadBefore {
+				if newLine = ""; isInFormerSet {
 					newLine = oldLine
 				}
 			}
@@ -50,7 +50,7 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 		brakedChecker.Brake(brakedChecker.Load().Program.Hash(), braked)
 		expectedChecker := newTestChecker(t, Batch{Rules: []RuleSet{newRuleSet(2, "", expectedLines...)}})
 		for i := range 12 {
-			q := newPaymentQuery(rapid.SampledFrom([]int64{0, 50, 500, 5000, 9000}).Draw(t, "amount"), rapid.SampledFrom([]Key{somePayee, badPayee}).Draw(t, "payee"))
+			q := newPaymentQuery(rapid.SampledFrom([]int64{0, 50, 500, 5000, 9000}).Draw(t, "amount"), rapid.SampledFrom([]Key{testPayee, listedPayee}).Draw(t, "payee"))
 			q.Payment.TransactionID, q.Payment.Time = fmt.Sprint(i), startTime+int64(i)*time.Hour.Milliseconds()
 			q.Payment.Channel = rapid.SampledFrom([]string{"", "app", "POS", "kiosk"}).Draw(t, "channel")
 			q.Payment.Country = rapid.SampledFrom([]string{"", "CN", "SGP"}).Draw(t, "country")
@@ -58,8 +58,8 @@ func TestBrakedRulesEqualASetWithTheirFormerText(t *testing.T) {
 			if q.Foreign = nil; rapid.Bool().Draw(t, "of another institution") {
 				q.Foreign = &Foreign{}
 			}
-			if a, b := describeAnswer(t, brakedChecker, q), describeAnswer(t, expectedChecker, q); a != b {
-				t.Fatalf("braked are %v:\n%s\nwith the former text:\n%s", braked, a, b)
+			if got, want := describeAnswer(t, brakedChecker, q), describeAnswer(t, expectedChecker, q); got != want {
+				t.Fatalf("with braked rules %v, got:\n%s\nwant:\n%s", braked, got, want)
 			}
 		}
 	})
@@ -73,24 +73,24 @@ func newTestChecker(t *rapid.T, b Batch) *Checker {
 	c.SetFresh(time.UnixMilli(startTime))
 	source := newTestSource()
 	c.Begin(source, b)
-	c.Absorb(source.list(badPayee))
+	c.Absorb(source.list(listedPayee))
 	return c
 }
 
-// describeAnswer returns the whole answer to a payment and its explanation, sorted.
+// describeAnswer returns the verdict and the explanation for a payment as sorted lines.
 func describeAnswer(t *rapid.T, c *Checker, q *Query) string {
 	v := &risk.Verdict{}
 	if err := c.Check(q, v); err != nil {
 		t.Fatal(err)
 	}
-	all := slices.Clone(v.Shadow)
+	lines := slices.Clone(v.Shadow)
 	for _, r := range v.Reasons {
-		text, _, _ := strings.Cut(r.Text, "; rule") // the text names only one of several possible rules
-		all = append(all, fmt.Sprint(r.Rule, " ", r.Advice, " ", text))
+		text, _, _ := strings.Cut(r.Text, "; rule") // the suffix mentions an arbitrary one of several rules
+		lines = append(lines, fmt.Sprint(r.Rule, " ", r.Advice, " ", text))
 	}
 	if q.Foreign != nil {
 		for _, r := range q.Foreign.Unlisted {
-			all = append(all, fmt.Sprint("unlisted ", r.Rule, " ", r.Advice))
+			lines = append(lines, fmt.Sprint("unlisted ", r.Rule, " ", r.Advice))
 		}
 	}
 	traces, err := c.Explain(q)
@@ -98,10 +98,10 @@ func describeAnswer(t *rapid.T, c *Checker, q *Query) string {
 		t.Fatal(err)
 	}
 	for _, trace := range traces {
-		all = append(all, fmt.Sprint(trace.Rule.ID, " ", trace.Fired, " ", trace.Err))
+		lines = append(lines, fmt.Sprint(trace.Rule.ID, " ", trace.Fired, " ", trace.Err))
 	}
-	slices.Sort(all)
-	return fmt.Sprint(v.Advice, " ", v.Listed, "\n", strings.Join(all, "\n"))
+	slices.Sort(lines)
+	return fmt.Sprint(v.Advice, " ", v.Listed, "\n", strings.Join(lines, "\n"))
 }
 
 func TestCheckAllocatesNothingOnTheFirstDay(t *testing.T) {
@@ -111,7 +111,7 @@ func TestCheckAllocatesNothingOnTheFirstDay(t *testing.T) {
 	stopCount := 0
 	checker.config.OnFirstDayPayment = func(j *FirstDayPayment) { stopCount += len(j.Stops) }
 	checker.Brake(checker.Load().Program.Hash(), []string{"large"})
-	q, v := newPaymentQuery(777, somePayee), &risk.Verdict{}
+	q, v := newPaymentQuery(777, testPayee), &risk.Verdict{}
 	check := func() {
 		if err := checker.Check(q, v); err != nil {
 			t.Fatal(err)

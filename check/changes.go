@@ -2,36 +2,32 @@ package check
 
 import "sync/atomic"
 
-// A node can save the counters and usual amounts of its subjects (payers, payees and others in a
-// payment), so that they survive a restart. It calls [Dynamics.Track] before the first check,
-// [Dynamics.AppendChanges] from time to time, and [Dynamics.Restore] at the next start. No check
-// waits for these calls. The saved data comes in portions, which are byte strings of limited
-// length.
+// A node can save its payment counters and the amount statistics ("habits") of payers and payees,
+// so that they survive a restart. It calls [Dynamics.Track] before the first check,
+// [Dynamics.AppendChanges] periodically, and [Dynamics.Restore] at the next start. None of these
+// calls blocks a check. The data is saved in chunks of limited size, called portions.
 
-// marks has a bit for each place (entry) of a table. The bit is set if the place has changed since
-// the last call of take. A check writes a bit only if it is not set yet, so frequent payers cost
-// nothing.
-type marks []uint64
+// dirtyBits has one bit per table entry, which is set if the entry changed since the last take. A
+// bit that is already set is not written again, so frequent payers add no cost.
+type dirtyBits []uint64
 
-func newMarks(places int) marks { return make(marks, (places+places64-1)/places64) }
+func newDirtyBits(size int) dirtyBits { return make(dirtyBits, (size+bitsPerWord-1)/bitsPerWord) }
 
-// places64 is the number of places that one uint64 of marks covers.
-const places64 = 64
+const bitsPerWord = 64
 
-// set marks a place. It must be called after the change. It does nothing if changes are not
-// tracked.
-func (m marks) set(place uint64) {
-	word := place / places64
+// set marks an entry as dirty. Call it after changing the entry. It does nothing if m is nil.
+func (m dirtyBits) set(index uint64) {
+	word := index / bitsPerWord
 	if word >= uint64(len(m)) {
 		return
 	}
-	if bit := uint64(1) << (place % places64); atomic.LoadUint64(&m[word])&bit == 0 {
+	if bit := uint64(1) << (index % bitsPerWord); atomic.LoadUint64(&m[word])&bit == 0 {
 		atomic.OrUint64(&m[word], bit)
 	}
 }
 
-// take returns the marks of 64 places and removes them. A later change marks its place again.
-func (m marks) take(word int) uint64 {
+// take returns and clears one word of bits.
+func (m dirtyBits) take(word int) uint64 {
 	if atomic.LoadUint64(&m[word]) == 0 {
 		return 0
 	}
@@ -40,22 +36,23 @@ func (m marks) take(word int) uint64 {
 
 // Track starts to record changes. It must be called before the first check.
 func (d *Dynamics) Track() {
-	d.changed = newMarks(len(d.slots))
-	d.payments.newSets, d.payments.changedSets = newMarks(int(d.payments.sets)), newMarks(int(d.payments.sets))
+	d.changed = newDirtyBits(len(d.slots))
+	d.payments.newSets, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
 		d.habits.current.Store(d.habits.newSets(len(d.habits.current.Load().sets)))
 	}
 }
 
-// Groups returns the number of groups in which changes are recorded. The first groups have 64
-// subjects each, the next have 512 payments each, and the last have the usual amounts of 64 subjects each.
+// Groups returns the number of groups, which are the units of change tracking. The groups of
+// subjects come first, with 64 subjects each. They are followed by groups of 512 payments, and then
+// by groups of 64 habits.
 func (d *Dynamics) Groups() int {
 	return len(d.changed) + len(d.payments.newSets) + d.habits.groups()
 }
 
 // Renew marks everything in a group as changed.
 func (d *Dynamics) Renew(group int) {
-	tables := []marks{d.changed, d.payments.changedSets}
+	tables := []dirtyBits{d.changed, d.payments.changedSets}
 	if habits := d.habits.current.Load(); habits != nil {
 		tables = append(tables, habits.changed)
 	}
@@ -71,49 +68,49 @@ func (d *Dynamics) Renew(group int) {
 // MaxPortion is the maximum length of a portion of changes, in bytes.
 const MaxPortion = 1 << 17
 
-// fullPortion is the length from which on no further group is added to a portion, because the group
-// may not fit into MaxPortion.
-const fullPortion = MaxPortion - places64*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHead
+// fullPortion is the length at which a portion is closed, because another group might not fit into
+// MaxPortion.
+const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHead
 
-// AppendChanges appends the changes in the groups from, from+1, … to-1. It returns the group where
-// the next portion begins. That may be less than to, because a portion has a maximum length, and
-// has either subjects, payments or usual amounts. If nothing has changed, AppendChanges appends nothing. now is in
-// Unix milliseconds.
+// AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
+// which the next portion starts. That group may be less than to, because a portion has a maximum
+// length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
+// milliseconds.
 //
-// A portion has only the payments of the last two minutes. If a group was renewed or older entries
-// have changed, it has the payments of the last day. So call AppendChanges at least every two
-// minutes, or renew all groups first.
+// A portion normally includes only the payments of the last two minutes. It includes the last day
+// for a group that was renewed or whose older entries changed. So call AppendChanges at least every
+// two minutes, or call [Dynamics.Renew] for all groups first.
 func (d *Dynamics) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {
 		to = min(to, subjectGroups)
 		dst = append(dst, subjectsPortion)
-		head := len(dst)
+		headerEnd := len(dst)
 		for ; from < to && len(dst)-start < fullPortion; from++ {
 			dst = d.appendSubjects(dst, from, now)
 		}
-		return trimEmptyPortion(dst, start, head), from
+		return trimEmptyPortion(dst, start, headerEnd), from
 	}
-	ofPayments := subjectGroups + len(d.payments.newSets)
-	if from >= ofPayments {
+	habitsStart := subjectGroups + len(d.payments.newSets)
+	if from >= habitsStart {
 		dst = append(dst, habitsPortion)
-		head := len(dst)
+		headerEnd := len(dst)
 		for ; from < to && len(dst)-start < fullPortion; from++ {
-			dst = d.habits.appendGroup(dst, from-ofPayments, now)
+			dst = d.habits.appendGroup(dst, from-habitsStart, now)
 		}
-		return trimEmptyPortion(dst, start, head), from
+		return trimEmptyPortion(dst, start, headerEnd), from
 	}
 	dst = appendPaymentsHead(dst, d.payments.sets)
-	head, previousSet := len(dst), uint64(0)
-	for to = min(to, ofPayments); from < to && len(dst)-start < fullPortion; from++ {
+	headerEnd, previousSet := len(dst), uint64(0)
+	for to = min(to, habitsStart); from < to && len(dst)-start < fullPortion; from++ {
 		dst = d.payments.appendGroup(dst, from-subjectGroups, &previousSet, now)
 	}
-	return trimEmptyPortion(dst, start, head), from
+	return trimEmptyPortion(dst, start, headerEnd), from
 }
 
-// trimEmptyPortion removes the head of a portion without records.
-func trimEmptyPortion(dst []byte, start, head int) []byte {
-	if len(dst) == head {
+// trimEmptyPortion removes the header of a portion that has no records.
+func trimEmptyPortion(dst []byte, start, headerEnd int) []byte {
+	if len(dst) == headerEnd {
 		return dst[:start]
 	}
 	return dst

@@ -11,46 +11,47 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A portion begins with its type.
+// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
+// counter window is divided into eight buckets.
 //
 // subjects: byte 1, then for each subject
 //
-//	8        hash of its token; see hashKey
-//	varint   time from its last payment to this portion, in milliseconds
-//	uvarint  number of its usual amounts; if it is not 0:
-//	           4        currency; if the highest bit is set, the lowest 15 bits have its letters as
-//	                    in a [habitEntry], and the next 14 bits have the [signs] of a stolen card
-//	           uvarint  mean, as a float64 with its bytes in reverse, so that common numbers are short
-//	           uvarint  sum of squared differences from the mean, in the same form
-//	         for each window
-//	           byte     a bit for each eighth with payments; bit 0 is the eighth of the last payment
-//	           for each of these eighths
-//	             byte     0x80 if it has the same content as the eighth before it in this record, and
-//	                      nothing else follows; otherwise the number of counterparties, at most 8
-//	             uvarint  number of payments
-//	             varint   amount
-//	             bytes    for up to 7 counterparties, the number of each one's bit; for 8 or more,
-//	                      all 64 bits in 8 bytes
+//	8       hash of its token; see hashKey
+//	varint  time from its last payment to this portion, in milliseconds
+//	uvarint number of amounts in its [habit]; if it is not 0:
+//	  4       currency; if the highest bit is set, the lowest 15 bits hold its letters as
+//	          in a [habitEntry], and the next 14 bits hold the [signs] of a stolen card
+//	  uvarint mean, as a byte-reversed float64, so that common values are short
+//	  uvarint sum of squared differences from the mean, in the same form
+//	for each window
+//	  byte  bitmap of the non-empty buckets; bit 0 is the bucket of the last payment
+//	  for each of these buckets
+//	    byte    0x80 if it equals the previous bucket in this record, and then nothing
+//	            follows; otherwise the number of counterparties, capped at 8
+//	    uvarint number of payments
+//	    varint  amount
+//	    bytes   the bit index of each counterparty; for 8 or more counterparties,
+//	            the whole bitmap in 8 bytes
 //
 // payments: byte 2, uvarint number of sets in the table, then for each set with entries
 //
-//	uvarint  its number, minus the number of the previous set
-//	byte     a bit for each place with an entry
-//	8        each of these entries
+//	uvarint its index minus the index of the previous set
+//	byte    bitmap of the entries that follow
+//	8       each entry
 //
 // habits: byte 3, then for each subject the 24 bytes of its [habitEntry]. Earlier releases skip
 // this portion.
 //
-// Numbers of a fixed size are little-endian.
+// Fixed-size numbers are little-endian.
 const (
 	subjectsPortion = 1
 	paymentsPortion = 2
 	habitsPortion   = 3
 	maxPortionHead  = 1 + binary.MaxVarintLen64
 
-	signsInCurrency  = letterBits * currencyLetters
-	hasSigns         = 1 << 31
-	sameAsBefore     = 0x80
+	signsShift       = letterBits * currencyLetters
+	hasSignsFlag     = 1 << 31
+	repeatedBucket   = 0x80
 	maxListedParties = 7
 	manyParties      = 8
 
@@ -59,18 +60,18 @@ const (
 	maxPaymentsRecord = binary.MaxVarintLen64 + 1 + placesPerSet*8
 )
 
-var errPortion = errors.New("is not saved data about payments")
+var errBadPortion = errors.New("is not saved data about payments")
 
-// appendSubjects appends the changed subjects of a group. If a subject was idle for too long, its
-// data is removed instead. If checks keep writing to a subject, it stays marked for the next call.
+// appendSubjects appends the changed subjects of a group, and removes those that were idle for too
+// long. If concurrent writes prevent a consistent read, the subject stays dirty for the next call.
 func (d *Dynamics) appendSubjects(dst []byte, group int, now int64) []byte {
 	for changed := d.changed.take(group); changed != 0; changed &= changed - 1 {
-		place := group*places64 + bits.TrailingZeros64(changed)
-		if place >= len(d.slots) {
+		index := group*bitsPerWord + bits.TrailingZeros64(changed)
+		if index >= len(d.slots) {
 			break
 		}
-		sl, start, isComplete := &d.slots[place], len(dst), false
-		// An empty slot is not written, because a write would allocate its memory.
+		sl, start, isComplete := &d.slots[index], len(dst), false
+		// Do not write to an empty slot, because that would make the OS allocate its page.
 		if atomic.LoadUint64(&sl.hash) != 0 && now-atomic.LoadInt64(&sl.last) > IdleMillis {
 			d.removeIdle(sl, now)
 			continue
@@ -82,7 +83,7 @@ func (d *Dynamics) appendSubjects(dst []byte, group int, now int64) []byte {
 		}
 		if !isComplete {
 			dst = dst[:start]
-			d.changed.set(uint64(place))
+			d.changed.set(uint64(index))
 		}
 	}
 	return dst
@@ -100,7 +101,7 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 		currency := atomic.LoadUint32(&sl.currency)
 		if s := atomic.LoadUint32(&sl.signs); s != 0 {
 			if letters, ok := packCurrency(currency); ok {
-				currency = hasSigns | s<<signsInCurrency | letters
+				currency = hasSignsFlag | s<<signsShift | letters
 			}
 		}
 		dst = binary.LittleEndian.AppendUint32(dst, currency)
@@ -113,9 +114,9 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 		dst = append(dst, 0)
 		for age := range int64(bucketsPerWindow) {
 			number := last/bucketWidths[w] - age
-			at := &sl.windows[w][uint64(number)%bucketsPerWindow]
-			current := bucket{count: atomic.LoadInt64(&at.count), amount: atomic.LoadInt64(&at.amount), parties: atomic.LoadUint64(&at.parties)}
-			if atomic.LoadInt64(&at.number) != number || current.count <= 0 {
+			source := &sl.windows[w][uint64(number)%bucketsPerWindow]
+			current := bucket{count: atomic.LoadInt64(&source.count), amount: atomic.LoadInt64(&source.amount), parties: atomic.LoadUint64(&source.parties)}
+			if atomic.LoadInt64(&source.number) != number || current.count <= 0 {
 				continue
 			}
 			dst[maskIndex] |= 1 << age
@@ -128,7 +129,7 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 
 func (b *bucket) appendTo(dst []byte, previous *bucket) []byte {
 	if *b == *previous {
-		return append(dst, sameAsBefore)
+		return append(dst, repeatedBucket)
 	}
 	parties := bits.OnesCount64(b.parties)
 	dst = append(dst, byte(min(parties, manyParties)))
@@ -147,45 +148,46 @@ func appendPaymentsHead(dst []byte, sets uint64) []byte {
 	return binary.AppendUvarint(append(dst, paymentsPortion), sets)
 }
 
-// newEntryTicks is the age up to which an entry is new, in ticks. It must be longer than the time
-// between two portions.
+// newEntryTicks is the maximum age of an entry that counts as new. It must exceed the interval
+// between two saves.
 const newEntryTicks = 2 * int64(time.Minute/time.Millisecond) / tick
 
-// appendGroup appends the new payments of a group. If older entries of a set have changed, it
-// appends all payments of the last day in this set. previous is the number of the last set in the
-// portion; appendGroup updates it.
-func (p *paymentTable) appendGroup(dst []byte, group int, previous *uint64, now int64) []byte {
+// appendGroup appends the new payments of a group. For a set whose older entries changed, it
+// appends all payments of the last day. *previousSet is the index of the last set written to the
+// portion, and is updated.
+func (p *paymentTable) appendGroup(dst []byte, group int, previousSet *uint64, now int64) []byte {
 	setsWithNewEntries, setsWithChanges := p.newSets.take(group), p.changedSets.take(group)
 	for marked := setsWithNewEntries | setsWithChanges; marked != 0; marked &= marked - 1 {
-		number := uint64(group*places64 + bits.TrailingZeros64(marked))
-		if number >= p.sets {
+		setIndex := uint64(group*bitsPerWord + bits.TrailingZeros64(marked))
+		if setIndex >= p.sets {
 			break
 		}
-		oldest := newEntryTicks
+		maxAge := newEntryTicks
 		if setsWithChanges&(marked&-marked) != 0 {
-			oldest = maxEntryAge
+			maxAge = maxEntryAge
 		}
 		begin := len(dst)
-		dst = append(binary.AppendUvarint(dst, number-*previous), 0)
-		places := len(dst) - 1
-		for i, set := 0, p.setAt(number); i < placesPerSet; i++ {
+		dst = append(binary.AppendUvarint(dst, setIndex-*previousSet), 0)
+		bitmapIndex := len(dst) - 1
+		for i, set := 0, p.setAt(setIndex); i < placesPerSet; i++ {
 			entry := atomic.LoadUint64(&set[i])
-			if since := entryAge(entry, now); entry == 0 || since > oldest || since < -oldest {
+			if age := entryAge(entry, now); entry == 0 || age > maxAge || age < -maxAge {
 				continue
 			}
-			dst[places] |= 1 << i
+			dst[bitmapIndex] |= 1 << i
 			dst = binary.LittleEndian.AppendUint64(dst, entry)
 		}
-		if dst[places] == 0 {
+		if dst[bitmapIndex] == 0 {
 			dst = dst[:begin]
 			continue
 		}
-		*previous = number
+		*previousSet = setIndex
 	}
 	return dst
 }
 
-// portionReader reads a portion. After the first error, failed is true and the values mean nothing.
+// portionReader reads a portion. After the first error, failed is true and all results are
+// meaningless.
 type portionReader struct {
 	data   []byte
 	failed bool
@@ -215,7 +217,7 @@ func (r *portionReader) varint() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// float reads a number that must not be negative.
+// float reads a float64, and fails unless it is finite and non-negative.
 func (r *portionReader) float() float64 {
 	f := math.Float64frombits(bits.ReverseBytes64(r.uvarint()))
 	r.failed = r.failed || !(f >= 0 && f <= math.MaxFloat64)
@@ -233,36 +235,36 @@ type savedSubject struct {
 }
 
 // read reads a subject. savedAt is the time of the portion in Unix milliseconds.
-func (m *savedSubject) read(r *portionReader, savedAt int64) {
-	*m = savedSubject{hash: r.uint64(), last: savedAt - r.varint()}
-	r.failed = r.failed || m.hash == 0 || m.last < 0
-	if m.habit.count = r.uvarint(); m.habit.count > 0 {
-		m.currency = binary.LittleEndian.Uint32(r.bytes(4))
-		if m.currency&hasSigns != 0 {
-			m.signs, m.currency = signs(m.currency>>signsInCurrency&allSigns), unpackCurrency(m.currency)
+func (subject *savedSubject) read(r *portionReader, savedAt int64) {
+	*subject = savedSubject{hash: r.uint64(), last: savedAt - r.varint()}
+	r.failed = r.failed || subject.hash == 0 || subject.last < 0
+	if subject.habit.count = r.uvarint(); subject.habit.count > 0 {
+		subject.currency = binary.LittleEndian.Uint32(r.bytes(4))
+		if subject.currency&hasSignsFlag != 0 {
+			subject.signs, subject.currency = signs(subject.currency>>signsShift&allSigns), unpackCurrency(subject.currency)
 		}
-		m.habit.mean, m.habit.squares = r.float(), r.float()
+		subject.habit.mean, subject.habit.squares = r.float(), r.float()
 	}
 	var previous bucket
-	for w := range m.windows {
+	for w := range subject.windows {
 		mask := r.byte()
 		for age := range int64(bucketsPerWindow) {
 			if mask>>age&1 == 0 || r.failed {
 				continue
 			}
 			previous.read(r)
-			target := &m.windows[w][uint64(m.last/bucketWidths[w]-age)%bucketsPerWindow]
+			target := &subject.windows[w][uint64(subject.last/bucketWidths[w]-age)%bucketsPerWindow]
 			*target = previous
-			target.number = m.last/bucketWidths[w] - age
+			target.number = subject.last/bucketWidths[w] - age
 		}
 	}
 }
 
-// read reads a bucket. Before the call, b has the previous bucket of the record. It stays the same
-// if the record says that both buckets are equal.
+// read reads a bucket. On entry, b must hold the record's previous bucket, because the encoding may
+// repeat it.
 func (b *bucket) read(r *portionReader) {
 	parties := r.byte()
-	if parties == sameAsBefore {
+	if parties == repeatedBucket {
 		r.failed = r.failed || b.count == 0
 		return
 	}

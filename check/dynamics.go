@@ -26,7 +26,7 @@ type Dynamics struct {
 	sets        uint64
 	payments    paymentTable
 	habits      habitTable
-	changed     marks                // slots that have changed; nil if they are not saved
+	changed     dirtyBits            // slots that have changed; nil if they are not saved
 	isRestoring atomic.Bool          // saved data is being loaded; see Restore
 	shortNote   atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindShortMemory
 
@@ -92,7 +92,7 @@ func NewDynamics(subjects int) *Dynamics { return NewDynamicsFor(subjects, 0) }
 // its subjects that are counted. Zero means 32 places for each subject.
 func NewDynamicsFor(subjects, payments int) *Dynamics {
 	sets := max(1, (subjects+slotsPerSet-1)/slotsPerSet)
-	return &Dynamics{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPayments(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
+	return &Dynamics{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
 }
 
 // Lost returns the number of payments that were not counted, because other checks were using the

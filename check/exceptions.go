@@ -10,8 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Exception is an institution's own advice about some tokens, as one change has set it. All tokens
-// of an import, even a million, share one Exception.
+// Exception is an institution's local override of the advice for some tokens (hashed identifiers).
+// Each value represents one change. All tokens of an import share one Exception, even if there are
+// a million.
 type Exception struct {
 	Kind    risk.Kind
 	Scope   risk.Scope
@@ -19,39 +20,39 @@ type Exception struct {
 	Advice  risk.Advice // 0 if the change removed the exception
 	Expires int64       // Unix milliseconds, like all times here
 	Comment string
-	// Reporter is the reporter of the listing that the exception came with. Such an exception
-	// counts while this listing is current, and adds its advice to the advice of the listings. Zero
-	// means that the exception did not come with a listing. Then its advice replaces the advice of
-	// the listings, unless an authority's listing allows the advice deny.
+	// Reporter is set if the exception is tied to a listing, and identifies that listing's
+	// reporter. A tied exception applies only while the listing is current, and can only make the
+	// advice stricter.
+	//
+	// If Reporter is zero, the exception replaces the advice of all listings, unless an authority's
+	// listing justifies deny.
 	Reporter risk.ID
-	// Leaf is a leaf of the ledger at which that listing was current. If a listing was first
-	// reported at a later leaf, it is another listing. Zero means that the leaf is not known.
+	// Leaf is a ledger index at which the tied listing was current, or zero if unknown. A listing
+	// that was first reported after Leaf is a different listing.
 	Leaf uint64
 
-	// Changed is the time of the change. Of two changes of a token, the later one counts. If their
-	// times are equal, the change with the higher By counts. By is a number for the node that made
-	// the change.
+	// Changed is the time of the change, and By identifies the node that made it. If a token is
+	// changed twice, the later change wins. The higher By breaks a tie.
 	Changed int64
 	By      uint64
 	// Keep is the time until which the change must be stored, even if the exception has ended.
-	// Until then, a node that was offline may still have an older change.
+	// Until then, a node that was offline may still hold an older change.
 	Keep int64
 }
 
-// InForce reports whether the exception counts at a time.
+// InForce reports whether the exception applies at time now.
 func (e *Exception) InForce(now int64) bool { return e.Advice != 0 && now < e.Expires }
 
-// WithListing reports whether the exception came with a listing.
+// WithListing reports whether the exception is tied to a listing.
 func (e *Exception) WithListing() bool { return !e.Reporter.IsZero() }
 
-// relistMillis is the largest difference that is tolerated between the clocks of a node and the
-// network. It is needed if Leaf is not known, so that only the times show whether the exception
-// belongs to a listing.
+// relistMillis is the tolerated clock skew between a node and the network. It is used to match an
+// exception to a listing by time when Leaf is unknown.
 const relistMillis = int64(time.Hour / time.Millisecond)
 
-// CameWith reports whether the exception may have come with a listing of its reporter. leaf and
-// reportedAt are the place in the ledger and the time of the first report of that listing. If a
-// listing was lifted and reported again, it is another listing.
+// CameWith reports whether the exception may be tied to a given listing of e.Reporter. leaf and
+// reportedAt are the ledger index and the time of that listing's first report. A subject that was
+// lifted and reported again has a different listing.
 func (e *Exception) CameWith(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
 		return reportedAt <= e.Changed+relistMillis
@@ -59,8 +60,7 @@ func (e *Exception) CameWith(leaf uint64, reportedAt int64) bool {
 	return leaf <= e.Leaf
 }
 
-// hasCurrentListing reports whether the list has the listing that the exception came with, and this
-// listing is current.
+// hasCurrentListing reports whether list contains the tied listing and that listing is current.
 func (e *Exception) hasCurrentListing(list []risk.Standing, now int64) bool {
 	return slices.ContainsFunc(list, func(s risk.Standing) bool {
 		l := &s.Listing
@@ -68,8 +68,8 @@ func (e *Exception) hasCurrentListing(list []risk.Standing, now int64) bool {
 	})
 }
 
-// isNewer reports whether e replaces old. Exceptions from the first release have no time. Of these,
-// the exception with the stricter advice counts.
+// isNewer reports whether e supersedes old. Exceptions from the first release have no timestamp, so
+// among them the stricter advice wins.
 func (e *Exception) isNewer(old *Exception) bool {
 	return cmp.Or(cmp.Compare(e.Changed, old.Changed), cmp.Compare(e.By, old.By), cmp.Compare(e.Advice, old.Advice),
 		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment)) > 0
@@ -81,9 +81,9 @@ type ExceptionChange struct {
 	Tokens []risk.Token
 }
 
-// Exceptions is an immutable set of exceptions. It takes 20 bytes a token, and another 2 to 4 bytes
-// a token for a bloom filter. Most tokens are in the long list baseRows, so that a change copies
-// only the short list recentRows.
+// Exceptions is an immutable set of exceptions. It uses 20 bytes per token, plus 2 to 4 bytes per
+// token for a bloom filter. Most tokens are in baseRows, so that a change has to copy only the
+// shorter recentRows.
 type Exceptions struct {
 	hasher     hasher
 	filter     *index // only its bloom filter is used; nil for the empty set
@@ -102,25 +102,26 @@ type exceptionRow struct {
 func (x *Exceptions) Len() int { return len(x.baseRows) + len(x.recentRows) }
 
 // mayContain reports whether a fingerprint may have an exception.
-func (x *Exceptions) mayContain(p uint64) bool { return x.filter != nil && x.filter.bloomMayContain(p) }
+func (x *Exceptions) mayContain(fingerprint uint64) bool {
+	return x.filter != nil && x.filter.bloomMayContain(fingerprint)
+}
 
 // Of returns the last change for a key, or nil. The exception may have ended.
 func (x *Exceptions) Of(k Key) *Exception {
 	for _, rows := range [...][]exceptionRow{x.recentRows, x.baseRows} {
-		at, _ := slices.BinarySearchFunc(rows, k, func(r exceptionRow, k Key) int {
+		pos, _ := slices.BinarySearchFunc(rows, k, func(r exceptionRow, k Key) int {
 			return cmp.Or(bytes.Compare(r.token[:], k.Token[:]), cmp.Compare(x.distinct[r.exception].Kind, k.Kind))
 		})
-		if at < len(rows) && rows[at].token == k.Token && x.distinct[rows[at].exception].Kind == k.Kind {
-			return &x.distinct[rows[at].exception]
+		if pos < len(rows) && rows[pos].token == k.Token && x.distinct[rows[pos].exception].Kind == k.Kind {
+			return &x.distinct[rows[pos].exception]
 		}
 	}
 	return nil
 }
 
-// find returns the last change for a key, and reports whether the exception is in force at a time.
-// p is the fingerprint of the key.
-func (x *Exceptions) find(p uint64, k Key, now int64) (*Exception, bool) {
-	if !x.mayContain(p) {
+// find returns the last change for k, and reports whether it is in force at now.
+func (x *Exceptions) find(fingerprint uint64, k Key, now int64) (*Exception, bool) {
+	if !x.mayContain(fingerprint) {
 		return nil, false
 	}
 	e := x.Of(k)
@@ -171,8 +172,8 @@ func (x *Exceptions) allRows() iter.Seq[exceptionRow] {
 	}
 }
 
-// With returns the set after some changes, and the changes that took effect. A change has no effect
-// if a newer one is known, or if its Keep has passed.
+// With returns a new set with the changes applied, and the changes that took effect. A change is
+// ignored if the set has a newer one, or if its Keep time has passed.
 func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []ExceptionChange) {
 	next := *x
 	var rows []exceptionRow
@@ -190,8 +191,8 @@ func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []
 			if exception.Keep <= now {
 				continue
 			}
-			index, known := indexes[exception]
-			if !known {
+			index, seen := indexes[exception]
+			if !seen {
 				index = uint32(len(next.distinct))
 				indexes[exception] = index
 				next.distinct = append(next.distinct, exception)
@@ -211,7 +212,7 @@ func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []
 
 // add adds rows to a set that no other goroutine reads yet.
 func (x *Exceptions) add(now int64, rows []exceptionRow) {
-	// If one call names a key twice, the newest change comes first, and CompactFunc keeps it.
+	// If rows contains a key twice, sort the newest change first, so that CompactFunc keeps it.
 	slices.SortFunc(rows, func(a, b exceptionRow) int {
 		if c := x.compare(a, b); c != 0 {
 			return c
@@ -236,36 +237,36 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	x.addToFilter(rows)
 }
 
-// minFold is the length up to which a change never merges recentRows into baseRows.
+// minFold is the length that recentRows must exceed before a change merges it into baseRows.
 const minFold = 1024
 
-// merge merges a short list of new rows into a long list of old rows. Both are sorted. If a key is
-// in both lists, the new row counts.
+// merge merges a short sorted list of new rows into a long sorted list of old rows. If a key is in
+// both, the new row wins.
 func (x *Exceptions) merge(newRows, oldRows []exceptionRow) []exceptionRow {
 	rows := make([]exceptionRow, 0, len(newRows)+len(oldRows))
 	for _, r := range newRows {
-		at, found := slices.BinarySearchFunc(oldRows, r, x.compare)
-		rows = append(append(rows, oldRows[:at]...), r)
+		pos, found := slices.BinarySearchFunc(oldRows, r, x.compare)
+		rows = append(append(rows, oldRows[:pos]...), r)
 		if found {
-			at++
+			pos++
 		}
-		oldRows = oldRows[at:]
+		oldRows = oldRows[pos:]
 	}
 	return append(rows, oldRows...)
 }
 
-// Pruned returns the set without the changes whose Keep has passed.
+// Pruned returns a copy of the set without the changes whose Keep time has passed.
 func (x *Exceptions) Pruned(now int64) *Exceptions {
 	next := *x
 	next.fold(now)
 	return &next
 }
 
-// fold merges recentRows into baseRows, and removes the changes whose Keep has passed.
+// fold merges recentRows into baseRows, and drops the changes whose Keep time has passed.
 func (x *Exceptions) fold(now int64) {
 	rows := x.merge(x.recentRows, x.baseRows)
 	total, kept := len(rows), rows[:0]
-	distinct, indexes := []Exception(nil), make([]uint32, len(x.distinct)) // indexes has the new indexes plus one
+	distinct, indexes := []Exception(nil), make([]uint32, len(x.distinct)) // indexes maps an old index to the new index plus one
 	for _, r := range rows {
 		if x.distinct[r.exception].Keep <= now {
 			continue
@@ -283,7 +284,7 @@ func (x *Exceptions) fold(now int64) {
 		return
 	}
 	x.filter = &index{blocks: x.filter.blocks, bloom: x.filter.bloom.Copy()}
-	x.addToFilter(added) // before distinct changes, because added has the old indexes
+	x.addToFilter(added) // added uses the old indexes, so do this first
 	x.distinct, x.baseRows, x.recentRows = distinct, kept, nil
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The test compares the set with a map that has the newest change of each key.
+// The test compares the set with a map that holds the newest change for each key.
 func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -44,7 +44,7 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 			want := model[k]
 			got, ok := set.find(c.hasher.fingerprint(k), k, now)
 			if ok != want.InForce(now) || ok && (got.Advice != want.Advice || got.Expires != want.Expires || got.Comment != want.Comment) {
-				t.Fatalf("at %d %v is %v (%t), want %v", now, k, got, ok, want)
+				t.Fatalf("time %d, key %v: got %v (%t), want %v", now, k, got, ok, want)
 			}
 		}
 	}
@@ -61,15 +61,15 @@ func TestNewestExceptionOfEachKeyCounts(t *testing.T) {
 	}
 }
 
-// An exception that came with a listing can only make the advice stricter. Other listings still
-// count.
+// An exception is a local override of the advice. If it is tied to a listing, it can only make the
+// advice stricter.
 func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
 	for name, reporter := range map[string]risk.ID{"without a listing": {}, "with a listing": {1}} {
 		source := newTestSource()
 		c := newChecker(t, source, 0, Config{})
-		own := authorityListing(keyNumber(7), 1)
-		own.ByHub, own.Listing.Item.Origin = false, risk.Origin{Kind: risk.OriginOwn}
-		c.Absorb(source.write(func(listings map[Key][]risk.Standing) { listings[keyNumber(7)] = []risk.Standing{own} }, []Key{keyNumber(7)}, nil))
+		memberListing := authorityListing(keyNumber(7), 1)
+		memberListing.ByHub, memberListing.Listing.Item.Origin = false, risk.Origin{Kind: risk.OriginOwn}
+		c.Absorb(source.write(func(listings map[Key][]risk.Standing) { listings[keyNumber(7)] = []risk.Standing{memberListing} }, []Key{keyNumber(7)}, nil))
 		q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 		if err := c.Check(q, v); err != nil {
 			t.Fatal(err)
@@ -91,7 +91,7 @@ func TestExceptionWithAListingNeverWeakensTheAdvice(t *testing.T) {
 	}
 }
 
-// An exception that came with a listing ends when the listing ends, for whatever reason.
+// An exception that is tied to a listing ends with that listing.
 func TestExceptionEndsWithItsListing(t *testing.T) {
 	hour := time.Hour.Milliseconds()
 	for name, c := range map[string]struct {
@@ -104,7 +104,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		"an expired listing":                                      {func(l *risk.Listing) { l.Item.Expiry = 3 * hour }, 1, risk.Allow},
 		"a listing of another institution":                        {func(l *risk.Listing) { l.Reporter = risk.ID{2} }, 1, risk.Allow},
 		"a listing that was lifted and reported again":            {func(l *risk.Listing) { l.ID.Leaf = 2 }, 1, risk.Allow},
-		"an exception that came later than its listing":           {func(*risk.Listing) {}, 7, risk.Deny},
+		"an exception newer than its listing":                     {func(*risk.Listing) {}, 7, risk.Deny},
 		"a current listing, with an unknown leaf":                 {func(*risk.Listing) {}, 0, risk.Deny},
 		"a listing that was reported again, with an unknown leaf": {func(l *risk.Listing) { l.ReportedAt = 3 * hour }, 0, risk.Allow},
 	} {
@@ -137,8 +137,8 @@ func newMillionExceptions(tb testing.TB, c *Checker) *Exceptions {
 	return set
 }
 
-// BenchmarkCheckBesideExceptions measures a check of tokens without exceptions, while other tokens
-// have none or a million.
+// BenchmarkCheckBesideExceptions measures a check of tokens that have no exception, with an empty
+// set and with a million exceptions for other tokens.
 func BenchmarkCheckBesideExceptions(b *testing.B) {
 	for _, isMillion := range []bool{false, true} {
 		c, query := newUnlistedCheck(b, numberedSource(1_000_000))
@@ -158,7 +158,7 @@ func BenchmarkCheckBesideExceptions(b *testing.B) {
 	}
 }
 
-// BenchmarkAMillionExceptions adds a million exceptions in portions of a thousand, like an import.
+// BenchmarkAMillionExceptions adds a million exceptions in batches of a thousand, like an import.
 func BenchmarkAMillionExceptions(b *testing.B) {
 	c := newChecker(b, newTestSource(), 0, Config{})
 	var before, after runtime.MemStats

@@ -5,32 +5,31 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Foreign has the additional parts of an answer to another institution. That institution needs them
-// to apply its own exceptions (its own advice about some identifiers) to the answer. See
-// Query.Foreign.
+// Foreign holds the extra data in an answer to another institution. That institution needs the data
+// to apply its local overrides (exceptions) to the answer. See Query.Foreign.
 type Foreign struct {
-	// OnError is the advice of the active rule set for errors.
+	// OnError is the active rule set's on_error advice.
 	OnError risk.Advice
-	// Unlisted has the reasons that the rules would return if no subject were listed. It is empty
-	// if no subject is listed.
+	// Unlisted holds the reasons that the rules would return if no subject were listed. It is
+	// filled only if a subject is listed.
 	Unlisted []risk.Reason
-	// Standing has the current listings of the tokens, even if they are suspended or do not count
-	// for this purpose.
+	// Standing holds the subjects' current listings, even those that are suspended or not shared
+	// for the query's purpose.
 	Standing []ForeignListing
 
 	decision rules.Decision
 }
 
-// ForeignListing identifies a listing. The other institution compares it with the exceptions that
-// came with listings.
+// ForeignListing identifies a listing, so that the other institution can match exceptions that are
+// tied to it.
 type ForeignListing struct {
 	Token      risk.Token
 	Reporter   risk.ID
 	ReportedAt int64
-	Leaf       uint64 // leaf of the ledger at which it was first reported
+	Leaf       uint64 // ledger index of the first report
 }
 
-// isCurrent reports whether a listing is current.
+// isCurrent reports whether a listing has neither ended nor expired.
 func isCurrent(l *risk.Listing, now int64) bool { return l.EndedAt == 0 && now < l.Item.Expiry }
 
 func (f *Foreign) reset() { f.Unlisted, f.Standing = f.Unlisted[:0], f.Standing[:0] }
@@ -77,7 +76,7 @@ func (f *Foreign) addUnlisted(w *work, program *rules.Program, facts *rules.Fact
 	for _, r := range f.decision.Failed {
 		f.Unlisted = append(f.Unlisted, failedReason(r, program.OnError(facts.Payment.Phase)))
 	}
-	clear(f.decision.Unknown) // the words would keep the caller's query in memory
+	clear(f.decision.Unknown) // release the strings of the caller's query
 }
 
 // withoutListings returns the facts that do not depend on listings.

@@ -7,17 +7,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PassedPayment is a payment that was not stopped. So its amount became one of the payer's usual amounts.
+// PassedPayment is a payment that was not stopped, and whose amount was therefore added to the
+// payer's [habit].
 type PassedPayment struct {
 	At       int64 // Unix milliseconds
 	Amount   int64 // minor units
 	Currency string
 }
 
-// ChangeFraud removes the amount of a payment from its payer's usual amounts, because the payment has proved to be fraud.
-// Otherwise, each fraud that passes would make the thief's next one look more usual. If isFraud is false, an earlier call
-// was wrong, and the amount is added again. Call it once for each such change. It does nothing for subjects other than
-// payers, or if checks keep using the payer's slot.
+// ChangeFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each fraud
+// that passes would make the next one look more normal. If isFraud is false, it reverts an earlier
+// call and adds the amount back. Call it once per change.
+//
+// It does nothing if subject is not a payer, or if concurrent checks keep the payer's slot locked.
 func (d *Dynamics) ChangeFraud(subject *Subject, p PassedPayment, isFraud bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 || p.Amount <= 0 {
 		return
@@ -27,9 +29,9 @@ func (d *Dynamics) ChangeFraud(subject *Subject, p PassedPayment, isFraud bool) 
 	if i == noSlot {
 		return
 	}
-	named, _ := risk.Currencies.Named(p.Currency)
-	currency := encodeCurrency(cmp.Or(named, p.Currency))
-	change := func(h habit) habit {
+	canonicalCurrency, _ := risk.Currencies.Named(p.Currency)
+	currency := encodeCurrency(cmp.Or(canonicalCurrency, p.Currency))
+	update := func(h habit) habit {
 		switch {
 		case !isFraud:
 			return h.add(p.Amount)
@@ -40,18 +42,19 @@ func (d *Dynamics) ChangeFraud(subject *Subject, p PassedPayment, isFraud bool) 
 	}
 	sl := &d.slots[i]
 	if atomic.LoadUint64(&sl.hash) != hash {
-		d.habits.change(hash, currency, p.At, change)
+		d.habits.change(hash, currency, p.At, update)
 	} else if sl.currency == currency {
-		sl.setHabit(change(sl.habit()))
+		sl.setHabit(update(sl.habit()))
 	}
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 	d.changed.set(i)
 }
 
-// mayContain reports whether an amount can be one of the habit. It may not be, for example if the node has lost the payer's
-// data since the payment. To remove it anyway would make the mean or the spread far too small.
+// mayContain reports whether amount could have been added to h. It might not have been, for example
+// if the node lost the payer's data after the payment. Removing it anyway would make the mean or
+// the variance far too small.
 func (h habit) mayContain(amount int64) bool {
-	const rounding = 1.001 // see habitEntry
+	const rounding = 1.001 // habitEntry stores rounded values
 	count, difference := float64(h.count), float64(amount)-h.mean
 	return float64(amount) < float64(h.mean*count) &&
 		float64(difference*difference)*count <= float64(h.squares*(count-1))*rounding

@@ -6,16 +6,17 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// habit has the mean and the spread of a subject's usual amounts, by Welford's method. Each product
-// is converted to float64, which forces a rounding. Otherwise some processors would join two
-// operations and get another result, and nodes would differ.
+// habit tracks the mean and variance of a subject's payment amounts with Welford's method.
+//
+// The explicit float64 conversions force rounding after each operation. Without them, some
+// processors would use fused multiply-add, and nodes would get different results.
 type habit struct {
 	count   uint64
 	mean    float64
 	squares float64 // sum of squared differences from the mean
 }
 
-// add returns the habit with another amount.
+// add returns h with amount added.
 func (h habit) add(amount int64) habit {
 	h.count++
 	oldDifference := float64(amount) - h.mean
@@ -24,8 +25,7 @@ func (h habit) add(amount int64) habit {
 	return h
 }
 
-// remove returns the habit without an amount. The amount can be any that was added, not only the
-// last.
+// remove returns h without amount, which can be any amount that was added earlier.
 func (h habit) remove(amount int64) habit {
 	if h.count <= 1 {
 		return habit{}
@@ -34,11 +34,11 @@ func (h habit) remove(amount int64) habit {
 	newDifference := float64(amount) - h.mean
 	h.mean -= float64(newDifference / float64(h.count))
 	h.squares -= float64(newDifference * float64(float64(amount)-h.mean))
-	h.squares = max(0, h.squares) // a rounding may have made it negative
+	h.squares = max(0, h.squares) // rounding may have made it negative
 	return h
 }
 
-// setFacts sets the facts about the usual amounts, and compares the given amount with them.
+// setFacts stores the statistics in facts, along with how far amount exceeds the mean.
 func (h habit) setFacts(amount int64, facts *rules.Moves) {
 	facts.Payments, facts.Mean = int64(h.count), int64(h.mean)
 	if h.count > 1 {
@@ -47,12 +47,12 @@ func (h habit) setFacts(amount int64, facts *rules.Moves) {
 	facts.Excess = computeExcess(amount, facts.Mean, facts.Spread)
 }
 
-// spreadDivisor limits the spread: it counts as at least an eighth of the mean. Otherwise, 10.49 would be
-// unusual for somebody who always pays 9.99.
+// spreadDivisor sets a floor of mean/8 on the standard deviation ("spread"). Otherwise 10.49 would
+// be unusual for somebody who always pays 9.99.
 const spreadDivisor = 8
 
-// computeExcess returns the difference between an amount and the mean, in hundredths of the spread.
-// It returns zero for an amount below the mean.
+// computeExcess returns how far amount is above the mean, in hundredths of the spread. It returns
+// zero for an amount below the mean.
 func computeExcess(amount, mean, spread int64) int64 {
 	if amount <= mean {
 		return 0
@@ -61,8 +61,7 @@ func computeExcess(amount, mean, spread int64) int64 {
 	return difference / max(1, spread, mean/spreadDivisor)
 }
 
-// merge returns the habit of all payments in two habits, by the parallel form of Welford's method
-// (Chan et al.).
+// merge combines two habits with the parallel form of Welford's method (Chan et al.).
 func (h habit) merge(other habit) habit {
 	if h.count == 0 {
 		return other

@@ -12,41 +12,41 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// habitTable has the usual amounts of subjects that have lost their slot to another subject. A subject
-// takes 26 bytes here, and 1,600 in a slot. So the table can remember every customer for a month,
-// although the slots are full after minutes.
+// habitTable stores the amount statistics ([habit]) of subjects that were evicted from the slots of
+// [Dynamics]. A subject takes 26 bytes here and 1,600 bytes in a slot. So the table can remember
+// every customer for a month, even if the slots fill up within minutes.
 //
-// A subject is either in a slot or here. Its next payment moves it back to a slot. The table begins small
-// and grows when most of it is used, up to a limit; see [Dynamics.GrowHabits].
+// A subject is either in a slot or in this table. Its next payment moves it back to a slot. The
+// table starts small and grows up to a limit; see [Dynamics.GrowHabits].
 type habitTable struct {
 	current atomic.Pointer[habitSets]
-	former  atomic.Pointer[habitSets] // the smaller sets, while GrowHabits copies them; otherwise nil
+	former  atomic.Pointer[habitSets] // the old sets while grow copies them; otherwise nil
 	limit   int                       // largest number of sets
-	tracked bool                      // changes are recorded
+	tracked bool                      // whether changes are tracked for saving
 	growing atomic.Bool
 
-	_        [64]byte // separates the counter from the data that checks read
+	_        [64]byte // keeps the counter off the cache line that checks read
 	subjects atomic.Int64
 }
 
-// habitSets has subjects in sets of ten. Two sets are possible for each subject, and a new one goes to the set
-// with more free places, so most sets are full before one of them overflows. If both are full, the new subject
-// replaces the one with the lowest rank; see [habitEntry.rank].
+// habitSets is a set-associative hash table with ten entries per set. A subject hashes to two sets
+// and goes into the emptier one, so the table is nearly full before any set overflows. If both sets
+// are full, the entry with the lowest [habitEntry.rank] is evicted.
 type habitSets struct {
 	sets    []habitSet
-	changed marks // places that have changed; nil if changes are not recorded
+	changed dirtyBits // nil if changes are not tracked
 }
 
 const (
 	habitsPerSet = 10
 	minHabitSets = 64
-	// BytesPerHabit is the memory that the usual amounts of one subject take. While the table grows, the
-	// smaller one exists, too, so this is more than the 26 bytes of an entry.
+	// BytesPerHabit is the memory to budget per subject. It exceeds the 26 bytes of an entry,
+	// because the old and the new table coexist during growth.
 	BytesPerHabit = 44
 )
 
-// habitSet fills four cache lines. Checks read all fields atomically. A reader compares the sequence
-// before and after, to notice a change.
+// habitSet fills four cache lines. It is guarded by a seqlock: readers load all fields atomically,
+// and retry if sequence changed meanwhile.
 type habitSet struct {
 	sequence uint64 // odd while a goroutine writes
 	hashes   [habitsPerSet]uint64
@@ -55,13 +55,13 @@ type habitSet struct {
 	_        uint64
 }
 
-// habitEntry has the usual amounts of one subject, in three numbers:
+// habitEntry is one subject's habit, packed into three words:
 //
-//	hash     hash of the subject's token; 0 for a free place
-//	state    from the upper bits: the lower half of the [signs] (7 bits), time of the last payment in
-//	         minutes (26 bits), number of payments (16 bits), three letters of the currency (5 bits each)
-//	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits have the upper half of
-//	         the signs instead, so the sum is exact to five digits
+//	hash     hash of the subject's token; 0 for a free entry
+//	state    from the top: the lower half of the [signs] (7 bits), time of the last payment in
+//	         minutes (26 bits), number of payments (16 bits), three currency letters (5 bits each)
+//	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits hold the
+//	         upper half of the signs instead, so the sum is accurate to five digits
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
@@ -73,7 +73,8 @@ const (
 	maxHabitCount   = 1<<habitCountBits - 1
 )
 
-// packCurrency returns a currency of [encodeCurrency] in 15 bits, or false if it is not a code of three letters.
+// packCurrency compresses a result of [encodeCurrency] to 15 bits. It returns false unless the
+// currency consists of three capital letters.
 func packCurrency(currency uint32) (letters uint32, ok bool) {
 	for shift := 8 * (currencyLetters - 1); shift >= 0; shift -= 8 {
 		letter := currency >> shift & 0xff
@@ -87,8 +88,8 @@ func packCurrency(currency uint32) (letters uint32, ok bool) {
 
 // unpackCurrency reverses packCurrency. It reads only the lowest 15 bits.
 func unpackCurrency(letters uint32) (currency uint32) {
-	for at := currencyLetters - 1; at >= 0; at-- {
-		currency = currency<<8 | ('A' + letters>>(letterBits*at)&(1<<letterBits-1))
+	for index := currencyLetters - 1; index >= 0; index-- {
+		currency = currency<<8 | ('A' + letters>>(letterBits*index)&(1<<letterBits-1))
 	}
 	return currency
 }
@@ -97,7 +98,7 @@ func unpackCurrency(letters uint32) (currency uint32) {
 func newHabitEntry(hash uint64, h habit, currency uint32, last int64, s signs) (e habitEntry, ok bool) {
 	letters, ok := packCurrency(currency)
 	state := uint64(last/time.Minute.Milliseconds())<<minuteShift | min(h.count, maxHabitCount)<<(letterBits*currencyLetters) | uint64(letters)
-	squares := math.Float32bits(float32(h.squares)) + firstSigns/2 // rounds, because withSigns replaces the lowest bits
+	squares := math.Float32bits(float32(h.squares)) + firstSigns/2 // round, because withSigns overwrites the lowest bits
 	e = habitEntry{hash, state, uint64(math.Float32bits(float32(h.mean)))<<32 | uint64(squares)}
 	return e.withSigns(s), ok
 }
@@ -108,7 +109,7 @@ func (e habitEntry) habit() habit {
 
 func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLetters) & maxHabitCount }
 
-// last returns the time of the last payment in Unix milliseconds, up to a minute too early.
+// last returns the time of the last payment in Unix milliseconds, rounded down to the minute.
 func (e habitEntry) last() int64 { return int64(e.minutes()) * time.Minute.Milliseconds() }
 
 func (e habitEntry) minutes() uint64 { return e.state << signDays >> (signDays + minuteShift) }
@@ -123,49 +124,50 @@ func (e habitEntry) withSigns(s signs) habitEntry {
 
 func (e habitEntry) currency() uint32 { return unpackCurrency(uint32(e.state)) }
 
-// withMore returns the entry with the usual amounts of an older entry, if that has more payments in the same
-// currency. An older entry stays behind if a check could not read it, because others kept changing its set.
-func (e habitEntry) withMore(older habitEntry) habitEntry {
+// withLongerHistory returns e with the habit of older, if older covers more payments in the same
+// currency. Two entries for one subject can arise if contention prevented a check from reading the
+// first.
+func (e habitEntry) withLongerHistory(older habitEntry) habitEntry {
 	if older.count() > e.count() && older.currency() == e.currency() {
-		const minute = uint64(1)<<minuteShift - 1
-		return habitEntry{e.hash, e.state&^minute | older.state&minute, older.amounts}.withSigns(e.signs())
+		const habitMask = uint64(1)<<minuteShift - 1
+		return habitEntry{e.hash, e.state&^habitMask | older.state&habitMask, older.amounts}.withSigns(e.signs())
 	}
 	return e
 }
 
-// rankPerPayment is what each of the first minUsualAmounts payments adds to the rank, in minutes.
+// rankPerPayment is the rank bonus, in minutes, for each of the first minUsualAmounts payments.
 const rankPerPayment = 3 * 24 * 60
 
-// rank is the time of the last payment, plus three days for each payment, up to thirty days. So a
-// subject that came once goes before a customer who comes each week.
+// rank orders entries for eviction. It is the time of the last payment plus three days per payment,
+// up to thirty days. So a one-time visitor is evicted before a weekly customer.
 func (e habitEntry) rank() uint64 {
 	return e.minutes() + min(e.count(), minUsualAmounts)*rankPerPayment
 }
 
-// RememberHabits lets the table of usual amounts grow to a number of subjects. It must be called before
-// Track and before the first check. Without it, only subjects in the slots have usual amounts.
+// RememberHabits enables the habit table and lets it grow to the given number of subjects. Call it
+// before Track and before the first check. Without it, a subject's habit is lost with its slot.
 func (d *Dynamics) RememberHabits(subjects int) {
 	d.habits.limit = (subjects + habitsPerSet - 1) / habitsPerSet
 	d.habits.current.Store(d.habits.newSets(min(d.habits.limit, max(minHabitSets, len(d.slots)/slotsPerSet))))
 }
 
-// HabitsIn returns for how many subjects RememberHabits can be called, if the whole Dynamics may take this
-// many bytes. It is at least the number of slots.
+// HabitsIn returns the largest argument for RememberHabits that keeps d within the given number of
+// bytes. The result is at least the number of slots.
 func (d *Dynamics) HabitsIn(bytes uint64) int {
-	taken := uint64(len(d.slots))*BytesPerSubject + uint64(len(d.payments.entries))*8
-	return max(len(d.slots), int((bytes-min(bytes, taken))/BytesPerHabit))
+	usedBytes := uint64(len(d.slots))*BytesPerSubject + uint64(len(d.payments.entries))*8
+	return max(len(d.slots), int((bytes-min(bytes, usedBytes))/BytesPerHabit))
 }
 
 func (t *habitTable) newSets(count int) *habitSets {
 	s := &habitSets{sets: hugepages.Make[habitSet](max(1, count))}
 	if t.tracked {
-		s.changed = newMarks(len(s.sets) * habitsPerSet)
+		s.changed = newDirtyBits(len(s.sets) * habitsPerSet)
 	}
 	return s
 }
 
-// GrowHabits makes the table of usual amounts larger by half, if four fifths of it are used and it may still
-// grow. Call it every second. Checks go on meanwhile.
+// GrowHabits enlarges the habit table by half if it is over 80% full and below its limit. Call it
+// every second. It does not block checks.
 func (d *Dynamics) GrowHabits() {
 	t := &d.habits
 	if sets := t.current.Load(); sets != nil && len(sets.sets) < t.limit && t.subjects.Load() > int64(len(sets.sets)*habitsPerSet*4/5) {
@@ -175,18 +177,18 @@ func (d *Dynamics) GrowHabits() {
 
 func (t *habitTable) grow() {
 	if !t.growing.CompareAndSwap(false, true) {
-		return // another goroutine is at it
+		return // another goroutine is growing the table
 	}
 	defer t.growing.Store(false)
-	small := t.current.Load()
-	t.former.Store(small)
-	large := t.newSets(min(t.limit, len(small.sets)*3/2))
+	oldSets := t.current.Load()
+	t.former.Store(oldSets)
+	newSets := t.newSets(min(t.limit, len(oldSets.sets)*3/2))
 	t.subjects.Store(0)
-	t.current.Store(large)
-	for i := range small.sets {
-		for _, e := range small.sets[i].entries() {
+	t.current.Store(newSets)
+	for i := range oldSets.sets {
+		for _, e := range oldSets.sets[i].entries() {
 			if e.hash != 0 {
-				t.subjects.Add(large.put(e, keepKnown))
+				t.subjects.Add(newSets.put(e, keepExisting))
 			}
 		}
 	}
@@ -209,7 +211,7 @@ func (t *habitTable) find(hash uint64, now int64) (e habitEntry, ok bool) {
 // put adds an entry, or replaces the subject's older one.
 func (t *habitTable) put(e habitEntry) {
 	if sets := t.current.Load(); sets != nil {
-		t.subjects.Add(sets.put(e, keepMore))
+		t.subjects.Add(sets.put(e, keepLongerHistory))
 	}
 }
 
@@ -225,8 +227,8 @@ func (t *habitTable) take(hash uint64, now int64) (e habitEntry, ok bool) {
 	return e, true
 }
 
-// choices returns the numbers of the two sets that are possible for a subject.
-func (s *habitSets) choices(hash uint64) [2]uint64 {
+// candidateSets returns the indexes of the two sets that can hold a subject.
+func (s *habitSets) candidateSets(hash uint64) [2]uint64 {
 	mixed := mixBits(hash)
 	second, _ := bits.Mul64(mixed*0x9e3779b97f4a7c15, uint64(len(s.sets)))
 	return [2]uint64{mixed % uint64(len(s.sets)), second}
@@ -234,16 +236,16 @@ func (s *habitSets) choices(hash uint64) [2]uint64 {
 
 // find returns the entry of a subject, or false if there is none.
 func (s *habitSets) find(hash uint64) (e habitEntry, ok bool) {
-	for _, number := range s.choices(hash) {
-		if e, ok = s.sets[number].find(hash); ok {
+	for _, setIndex := range s.candidateSets(hash) {
+		if e, ok = s.sets[setIndex].find(hash); ok {
 			return e, true
 		}
 	}
 	return e, false
 }
 
-// find returns the entry of a subject. It returns false if there is none, or if other checks keep changing
-// the set.
+// find returns the entry of a subject. It returns false if there is none, or if concurrent writes
+// prevent a consistent read.
 func (s *habitSet) find(hash uint64) (e habitEntry, ok bool) {
 	for range maxAttempts {
 		sequence := atomic.LoadUint64(&s.sequence)
@@ -261,33 +263,33 @@ func (s *habitSet) find(hash uint64) (e habitEntry, ok bool) {
 	return habitEntry{}, false
 }
 
-// choose returns the set for an entry: the one that has the subject already, or the one with more free
-// places, or the one whose lowest rank is lower.
+// choose returns the index of the set to use for a subject. It prefers the set that already holds
+// the subject, then the emptier set, then the set with the lowest-ranked entry.
 func (s *habitSets) choose(hash uint64) uint64 {
-	choices := s.choices(hash)
-	var free [2]int
-	var lowest [2]uint64
-	for i, number := range choices {
-		set := &s.sets[number]
-		lowest[i] = math.MaxUint64
-		for at := range set.hashes {
-			switch atomic.LoadUint64(&set.hashes[at]) {
+	candidates := s.candidateSets(hash)
+	var freeCount [2]int
+	var lowestRank [2]uint64
+	for i, setIndex := range candidates {
+		set := &s.sets[setIndex]
+		lowestRank[i] = math.MaxUint64
+		for index := range set.hashes {
+			switch atomic.LoadUint64(&set.hashes[index]) {
 			case hash:
-				return number
+				return setIndex
 			case 0:
-				free[i]++
+				freeCount[i]++
 			default:
-				lowest[i] = min(lowest[i], habitEntry{state: atomic.LoadUint64(&set.states[at])}.rank())
+				lowestRank[i] = min(lowestRank[i], habitEntry{state: atomic.LoadUint64(&set.states[index])}.rank())
 			}
 		}
 	}
-	if free[1] > free[0] || free[1] == free[0] && lowest[1] < lowest[0] {
-		return choices[1]
+	if freeCount[1] > freeCount[0] || freeCount[1] == freeCount[0] && lowestRank[1] < lowestRank[0] {
+		return candidates[1]
 	}
-	return choices[0]
+	return candidates[0]
 }
 
-// lock locks a set. It returns false if other checks keep it locked.
+// lock tries to lock the set, and returns false after maxAttempts.
 func (s *habitSet) lock() bool {
 	for range maxAttempts {
 		sequence := atomic.LoadUint64(&s.sequence)
@@ -301,14 +303,14 @@ func (s *habitSet) lock() bool {
 func (s *habitSet) unlock() { atomic.AddUint64(&s.sequence, 1) }
 
 // entries returns a consistent copy of a set, without locking it.
-func (s *habitSet) entries() (all [habitsPerSet]habitEntry) {
+func (s *habitSet) entries() (entries [habitsPerSet]habitEntry) {
 	for {
 		sequence := atomic.LoadUint64(&s.sequence)
-		for i := range all {
-			all[i] = habitEntry{atomic.LoadUint64(&s.hashes[i]), atomic.LoadUint64(&s.states[i]), atomic.LoadUint64(&s.amounts[i])}
+		for i := range entries {
+			entries[i] = habitEntry{atomic.LoadUint64(&s.hashes[i]), atomic.LoadUint64(&s.states[i]), atomic.LoadUint64(&s.amounts[i])}
 		}
 		if sequence%2 == 0 && atomic.LoadUint64(&s.sequence) == sequence {
-			return all
+			return entries
 		}
 		runtime.Gosched()
 	}
@@ -322,55 +324,55 @@ func (s *habitSet) store(i int, e habitEntry) {
 	atomic.StoreUint64(&s.amounts[i], e.amounts)
 }
 
-// What put does if the subject has an entry already.
+// The values of put's onConflict, which applies if the subject already has an entry.
 const (
-	keepKnown = iota // the entry stays
-	keepMore         // see withMore
-	replaceKnown
+	keepExisting      = iota
+	keepLongerHistory // see withLongerHistory
+	replaceExisting
 )
 
-// put adds an entry, and returns by how much the number of subjects has grown. If the set is full of entries
-// with a higher rank, the new entry is dropped.
-func (s *habitSets) put(e habitEntry, ifKnown int) (added int64) {
-	number := s.choose(e.hash)
-	set := &s.sets[number]
+// put stores e and returns 1 if the number of subjects grew, or else 0. If the set is full of
+// entries with a higher rank, e is dropped.
+func (s *habitSets) put(e habitEntry, onConflict int) (added int64) {
+	setIndex := s.choose(e.hash)
+	set := &s.sets[setIndex]
 	if !set.lock() {
 		return 0
 	}
 	defer set.unlock()
-	at, lowest := -1, e.rank()
+	index, lowestRank := -1, e.rank()
 	for i := range set.hashes {
-		known := set.entry(i)
-		if known.hash == e.hash {
-			switch at = i; ifKnown {
-			case keepKnown:
+		existing := set.entry(i)
+		if existing.hash == e.hash {
+			switch index = i; onConflict {
+			case keepExisting:
 				return 0
-			case keepMore:
-				e = e.withMore(known)
+			case keepLongerHistory:
+				e = e.withLongerHistory(existing)
 			}
 			break
 		}
-		if known.hash == 0 {
-			at, lowest = i, 0
-		} else if rank := known.rank(); rank < lowest {
-			at, lowest = i, rank
+		if existing.hash == 0 {
+			index, lowestRank = i, 0
+		} else if rank := existing.rank(); rank < lowestRank {
+			index, lowestRank = i, rank
 		}
 	}
-	if at < 0 {
+	if index < 0 {
 		return 0
 	}
-	if set.hashes[at] == 0 {
+	if set.hashes[index] == 0 {
 		added = 1
 	}
-	set.store(at, e)
-	s.changed.set(number*habitsPerSet + uint64(at))
+	set.store(index, e)
+	s.changed.set(setIndex*habitsPerSet + uint64(index))
 	return added
 }
 
 // remove removes the entry of a subject, and returns the number of removed entries.
 func (s *habitSets) remove(hash uint64) (removed int64) {
-	for _, number := range s.choices(hash) {
-		set := &s.sets[number]
+	for _, setIndex := range s.candidateSets(hash) {
+		set := &s.sets[setIndex]
 		if _, ok := set.find(hash); !ok || !set.lock() {
 			continue
 		}
@@ -385,30 +387,30 @@ func (s *habitSets) remove(hash uint64) (removed int64) {
 	return removed
 }
 
-// update adds the amount of a payment to the usual amounts of a subject, or removes it.
-func (t *habitTable) update(hash uint64, s *subjectPayment, belongs bool) {
+// update adds a payment's amount to a subject's habit, or removes the amount if isUsual is false.
+func (t *habitTable) update(hash uint64, s *subjectPayment, isUsual bool) {
 	t.change(hash, s.currency, s.now, func(h habit) habit {
-		if belongs {
+		if isUsual {
 			return h.add(s.amount)
 		}
 		return h.remove(s.amount)
 	})
 }
 
-// change replaces the usual amounts of a subject, if they are in this currency.
-func (t *habitTable) change(hash uint64, currency uint32, now int64, changed func(habit) habit) {
+// change applies update to a subject's habit, if the habit is in the given currency.
+func (t *habitTable) change(hash uint64, currency uint32, now int64, update func(habit) habit) {
 	e, ok := t.find(hash, now)
 	if !ok || e.currency() != currency {
 		return
 	}
-	if e, ok = newHabitEntry(hash, changed(e.habit()), currency, e.last(), e.signs()); ok {
-		t.current.Load().put(e, replaceKnown)
+	if e, ok = newHabitEntry(hash, update(e.habit()), currency, e.last(), e.signs()); ok {
+		t.current.Load().put(e, replaceExisting)
 	}
 }
 
-// moveHabitOut saves the usual amounts of the subject in a slot, before another subject takes the slot. The
-// caller has locked the slot. Addresses are left out: most come only once, and there are so many that no
-// customer would be remembered for long.
+// moveHabitOut saves a slot's habit in the table before the slot is reused. The caller must hold
+// the slot's lock. IP addresses are skipped, because most appear only once and they would crowd out
+// the customers.
 func (d *Dynamics) moveHabitOut(sl *slot) {
 	if sl.hash == 0 || sl.usualCount == 0 || sl.kind == uint32(risk.KindIP) {
 		return
@@ -418,7 +420,8 @@ func (d *Dynamics) moveHabitOut(sl *slot) {
 	}
 }
 
-// moveHabitIn puts the usual amounts of a subject into its new slot, which the caller has locked and cleared.
+// moveHabitIn moves a subject's habit from the table to its new slot. The caller must have locked
+// and cleared the slot.
 func (d *Dynamics) moveHabitIn(sl *slot, hash uint64, now int64) {
 	if e, ok := d.habits.take(hash, now); ok {
 		atomic.StoreInt64(&sl.last, e.last())
@@ -428,7 +431,7 @@ func (d *Dynamics) moveHabitIn(sl *slot, hash uint64, now int64) {
 	}
 }
 
-// groups returns the number of groups of 64 places in which changes are recorded.
+// groups returns the number of change-tracking groups, which cover 64 entries each.
 func (t *habitTable) groups() int {
 	if sets := t.current.Load(); sets != nil {
 		return len(sets.changed)
@@ -436,21 +439,21 @@ func (t *habitTable) groups() int {
 	return 0
 }
 
-// appendGroup appends the changed entries of a group, each with 24 bytes. If the last payment of a subject
-// is too long ago, its entry is removed instead.
+// appendGroup appends the changed entries of a group, 24 bytes each. It removes entries that were
+// idle for too long.
 func (t *habitTable) appendGroup(dst []byte, group int, now int64) []byte {
 	s := t.current.Load()
 	for changed := s.changed.take(group); changed != 0; changed &= changed - 1 {
-		place := group*places64 + bits.TrailingZeros64(changed)
-		if place >= len(s.sets)*habitsPerSet {
+		index := group*bitsPerWord + bits.TrailingZeros64(changed)
+		if index >= len(s.sets)*habitsPerSet {
 			break
 		}
-		set, i := &s.sets[place/habitsPerSet], place%habitsPerSet
-		if atomic.LoadUint64(&set.hashes[i]) == 0 { // not locked, because a write would allocate its memory
+		set, i := &s.sets[index/habitsPerSet], index%habitsPerSet
+		if atomic.LoadUint64(&set.hashes[i]) == 0 { // do not lock: a write would allocate the page
 			continue
 		}
 		if !set.lock() {
-			s.changed.set(uint64(place))
+			s.changed.set(uint64(index))
 			continue
 		}
 		switch e := set.entry(i); {

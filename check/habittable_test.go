@@ -9,8 +9,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newDynamicsWithHabits returns a Dynamics, which has the counts of payments for each subject. It
-// has slots for the counts of few subjects, but remembers the habits (usual amounts) of many.
+// newDynamicsWithHabits returns a Dynamics with two capacities. slots is the number of subjects
+// with full payment counters. habits is the number of evicted subjects whose usual amounts are
+// still remembered.
 func newDynamicsWithHabits(slots, habits int) *Dynamics {
 	d := NewDynamics(slots)
 	d.RememberHabits(habits)
@@ -28,19 +29,19 @@ func TestUsualAmountsAreKeptWhenOthersTakeTheSlots(t *testing.T) {
 		}
 		d.GrowHabits()
 	}
-	m := velocityAt(d, newPhoneKey(0), now+1000, 100_000)
-	if m.Payments != 12 || m.Mean != 10_000 || m.Excess < 1000 {
-		t.Errorf("after twelve payments of 100 yuan, 1,000 yuan are compared with %+v", m)
+	velocity := velocityAt(d, newPhoneKey(0), now+1000, 100_000)
+	if velocity.Payments != 12 || velocity.Mean != 10_000 || velocity.Excess < 1000 {
+		t.Errorf("got %+v, want 12 payments, mean 10000 and an excess of at least 1000", velocity)
 	}
-	if m.Count != [rules.Windows]int64{} {
-		t.Errorf("the counts of a subject without a slot are %v", m.Count)
+	if velocity.Count != [rules.Windows]int64{} {
+		t.Errorf("evicted subject: got counts %v, want zeros", velocity.Count)
 	}
-	if m := velocityAt(d, newPhoneKey(0), now+IdleMillis+time.Hour.Milliseconds(), 100_000); m.Payments != 0 {
-		t.Errorf("half a year after the last payment, %d payments are remembered", m.Payments)
+	if velocity := velocityAt(d, newPhoneKey(0), now+IdleMillis+time.Hour.Milliseconds(), 100_000); velocity.Payments != 0 {
+		t.Errorf("half a year after the last payment, %d payments are remembered", velocity.Payments)
 	}
 }
 
-// A customer who comes each week must not be forgotten for subjects that come once.
+// One-time visitors must not evict a regular customer.
 func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
 	now, d := startTime, newDynamicsWithHabits(4, 200)
 	for i := range 10 {
@@ -50,34 +51,34 @@ func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
 		now += 20 * 24 * time.Hour.Milliseconds() / 20_000
 		countUsual(d, newPhoneKey(other), now, 1)
 	}
-	if m := velocityAt(d, newPhoneKey(0), now, 10_000); m.Payments != 10 {
-		t.Errorf("%d of 10 payments are remembered after 20 days", m.Payments)
+	if velocity := velocityAt(d, newPhoneKey(0), now, 10_000); velocity.Payments != 10 {
+		t.Errorf("%d of 10 payments are remembered after 20 days", velocity.Payments)
 	}
 }
 
 func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
-	now, d, kept := startTime, newDynamicsWithHabits(8, 5000), &savedPortions{}
-	draw := rand.New(rand.NewPCG(1, 2))
+	now, d, saved := startTime, newDynamicsWithHabits(8, 5000), &savedPortions{}
+	rng := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
-		now += draw.Int64N(60_000)
-		countUsual(d, newPhoneKey(draw.IntN(300)), now, 100+draw.Int64N(100))
+		now += rng.Int64N(60_000)
+		countUsual(d, newPhoneKey(rng.IntN(300)), now, 100+rng.Int64N(100))
 		d.GrowHabits()
-		if draw.IntN(100) == 0 {
-			kept.save(d, now, draw.IntN(10) == 0)
+		if rng.IntN(100) == 0 {
+			saved.save(d, now, rng.IntN(10) == 0)
 		}
 	}
-	kept.save(d, now, false)
+	saved.save(d, now, false)
 
-	after := newDynamicsWithHabits(8, 5000)
-	r := after.Restore(now)
-	for i := len(kept.portions) - 1; i >= 0; i-- {
-		if err := r.Add(kept.portions[i], kept.savedAt[i]); err != nil {
+	restarted := newDynamicsWithHabits(8, 5000)
+	r := restarted.Restore(now)
+	for i := len(saved.portions) - 1; i >= 0; i-- {
+		if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
 	r.Done()
 	for i := range 300 {
-		want, got := velocityAt(d, newPhoneKey(i), now, 500), velocityAt(after, newPhoneKey(i), now, 500)
+		want, got := velocityAt(d, newPhoneKey(i), now, 500), velocityAt(restarted, newPhoneKey(i), now, 500)
 		if got.Payments != want.Payments || got.Mean != want.Mean || got.Spread != want.Spread || got.Payments == 0 {
 			t.Errorf("subject %d: after the restart %+v, before %+v", i, got, want)
 		}
@@ -87,14 +88,14 @@ func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
 func TestUsualAmountsStayWhileTheTableGrows(t *testing.T) {
 	const workers, subjects, payments = 4, 100, 20_000
 	d := newDynamicsWithHabits(256, 100_000)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for worker := range workers {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range payments {
 				k := newPhoneKey(worker*subjects + i%subjects)
 				countUsual(d, k, startTime+int64(i), int64(1000*(worker+1)))
-				if m := velocityAt(d, k, startTime+int64(i), 1); m.Payments > 0 && m.Mean != int64(1000*(worker+1)) {
-					t.Errorf("the mean of equal payments is %d", m.Mean)
+				if velocity := velocityAt(d, k, startTime+int64(i), 1); velocity.Payments > 0 && velocity.Mean != int64(1000*(worker+1)) {
+					t.Errorf("got mean %d, want the amount that all payments had", velocity.Mean)
 					return
 				}
 				if i%(payments/2) == payments/4 {
@@ -103,7 +104,7 @@ func TestUsualAmountsStayWhileTheTableGrows(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	remembered := int64(0)
 	for i := range workers * subjects {
 		remembered += velocityAt(d, newPhoneKey(i), startTime+payments, 1).Payments
@@ -137,7 +138,7 @@ func TestShortMemoryIsReported(t *testing.T) {
 				d.GrowHabits()
 			}
 			if short := checker.FindShortMemory(); (short != nil) != c.want {
-				t.Errorf("short memory: %v", short)
+				t.Errorf("FindShortMemory() = %v, which is unexpected", short)
 			}
 		})
 	}

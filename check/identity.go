@@ -8,20 +8,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If the answer is step_up, the institution checks the identity of the payer, and then asks again.
-// The results of identity checks are stored as exceptions in a separate set. A key is made of an
-// identifier of the payer and the device; see [IdentityKeys]. A payer who pays with a card at a
-// terminal has no device. His identity check is valid for this one payment; see [PaymentKeys].
+// If the advice is step_up, the institution verifies the payer's identity and then checks the
+// payment again. The results of these identity checks are stored in a separate [Exceptions] set.
+// Each key combines a payer identifier with a device; see [IdentityKeys]. A card payment at a
+// terminal has no device, so its identity check is valid for that payment only; see [PaymentKeys].
 
-// payerKinds has the kinds of identifiers that identify a payer. Identifiers of other kinds may
-// change from one payment of a person to the next.
+// payerKinds is the bit set of identifier kinds that identify a payer. Other kinds can change
+// between payments of the same person.
 const payerKinds = 1<<risk.KindMerchant | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAccount |
 	1<<risk.KindCard | 1<<risk.KindPhone | 1<<risk.KindEmail | 1<<risk.KindWallet
 
 // IsPayer reports whether the subject identifies the payer.
 func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payerKinds>>s.Kind&1 == 1 }
 
-// IsPayersDevice reports whether the subject is a device, and not the payee's.
+// IsPayersDevice reports whether the subject is a device that does not belong to the payee.
 func (s *Subject) IsPayersDevice() bool { return s.Kind == risk.KindDevice && s.Role != risk.RolePayee }
 
 // IsPlace reports whether the subject is a terminal or a store at which the payer pays.
@@ -29,13 +29,14 @@ func (s *Subject) IsPlace() bool {
 	return (s.Kind == risk.KindTerminal || s.Kind == risk.KindStore) && s.Role != risk.RolePayer
 }
 
-// identityScope says where an identity check is valid: on a device, or for one payment at a place.
+// identityScope is the scope of an identity check: either a device, or one payment at a terminal or
+// store.
 type identityScope struct {
 	institution string
 	payment     *risk.Payment // nil for a device
 }
 
-// isBoundTo reports whether the subject is the device or the place of the scope.
+// isBoundTo reports whether s is the scope's device, terminal or store.
 func (scope identityScope) isBoundTo(s *Subject) bool {
 	if scope.payment == nil {
 		return s.IsPayersDevice()
@@ -43,15 +44,16 @@ func (scope identityScope) isBoundTo(s *Subject) bool {
 	return s.IsPlace()
 }
 
-// IdentityKeys returns the keys for a successful identity check: one for each identifier of the
-// payer, each device and each epoch. Every institution has its own keys, even if one node answers
-// several.
+// IdentityKeys returns the keys under which a successful identity check is stored. There is one key
+// per combination of payer identifier, device and token epoch. Keys differ between institutions,
+// because one node can serve several.
 func IdentityKeys(institution string, subjects []Subject) []IdentityKey {
 	return identityScope{institution: institution}.keys(subjects)
 }
 
-// PaymentKeys is like [IdentityKeys], for one payment at a terminal or a store. The keys also cover the transaction id,
-// the amount and the currency, because a terminal that was taken over could use an id again.
+// PaymentKeys is like [IdentityKeys], but for one payment at a terminal or store. The keys include
+// the transaction id. They also include the amount and the currency, because a compromised terminal
+// could reuse an id.
 func PaymentKeys(institution string, subjects []Subject, payment *risk.Payment) []IdentityKey {
 	return identityScope{institution, payment}.keys(subjects)
 }
@@ -75,8 +77,8 @@ func (scope identityScope) keys(subjects []Subject) (keys []IdentityKey) {
 	return keys
 }
 
-// DeviceKeys returns the keys for a failed identity check on a device. A failed check cancels all
-// earlier identity checks on the device. The same person may have passed them with other
+// DeviceKeys returns the keys under which a failed identity check is stored. A failure cancels all
+// earlier identity checks on the device, because the same person may have passed them with other
 // identifiers.
 func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 	for i := range subjects {
@@ -91,35 +93,35 @@ func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 	return keys
 }
 
-// IdentityKey is the key of an identity check, and the epoch of its tokens. When this epoch is
-// closed, queries no longer have these tokens, so they no longer find the identity check.
+// IdentityKey is the key of an identity check, with the epoch of the tokens from which it was
+// derived. Once that epoch is closed, queries can no longer find the key.
 type IdentityKey struct {
 	Key
 	Epoch risk.Epoch
 }
 
-// canPair reports whether two tokens are of the payer and the device themselves, in the same epoch.
-// It is false for the token of a part, such as the domain of an e-mail address.
-func canPair(payer *Subject, p int, device *Subject, d int) bool {
-	a, b := &payer.Asked[p], &device.Asked[d]
+// canPair reports whether two tokens have the same epoch and represent whole identifiers. It is
+// false for a partial identifier, such as the domain of an e-mail address.
+func canPair(payer *Subject, payerIndex int, device *Subject, deviceIndex int) bool {
+	a, b := &payer.Asked[payerIndex], &device.Asked[deviceIndex]
 	return a.Kind == payer.Kind && b.Kind == device.Kind && a.Scope == (risk.Scope{}) && b.Scope == (risk.Scope{}) && a.Epoch == b.Epoch
 }
 
-// key returns a key that is not the token of any identifier. So no institution can list it, and no
-// query has it.
+// key derives the storage key for a payer and a device. The key is not the token of any identifier,
+// so it cannot be listed or queried.
 func (scope identityScope) key(payer, device *risk.Asked) Key {
 	var buffer [256]byte
-	text := append(buffer[:0], "risknet identity check\n"...)
-	text = binary.AppendUvarint(text, uint64(len(scope.institution)))
-	text = append(append(text, scope.institution...), byte(payer.Kind))
-	text = append(append(text, payer.Token[:]...), device.Token[:]...)
+	input := append(buffer[:0], "risknet identity check\n"...)
+	input = binary.AppendUvarint(input, uint64(len(scope.institution)))
+	input = append(append(input, scope.institution...), byte(payer.Kind))
+	input = append(append(input, payer.Token[:]...), device.Token[:]...)
 	if p := scope.payment; p != nil {
 		currency, _ := risk.Currencies.Named(p.Currency) // RMB and CNY are the same currency
 		currency = cmp.Or(currency, p.Currency)
-		text = binary.AppendUvarint(binary.BigEndian.AppendUint64(text, uint64(p.Amount)), uint64(len(currency)))
-		text = append(append(text, currency...), p.TransactionID...)
+		input = binary.AppendUvarint(binary.BigEndian.AppendUint64(input, uint64(p.Amount)), uint64(len(currency)))
+		input = append(append(input, currency...), p.TransactionID...)
 	}
-	sum := sha256.Sum256(text)
+	sum := sha256.Sum256(input)
 	return Key{risk.KindDevice, risk.Token(sum[:len(risk.Token{})])}
 }
 
@@ -131,8 +133,8 @@ func (c *Checker) SetIdentityChecks(set *Exceptions) {
 	})
 }
 
-// applyIdentityCheck replaces the advice step_up if the payer was already identified. It is called
-// only for this advice, because the search takes time.
+// applyIdentityCheck lowers the advice step_up if the payer has already passed an identity check.
+// Callers skip it for other advice, because the lookup is slow.
 func (w *work) applyIdentityCheck(q *Query) {
 	if w.view.identities.filter == nil || q.Foreign != nil || w.verdict.Stale {
 		return
@@ -150,9 +152,9 @@ func (w *work) applyIdentityCheck(q *Query) {
 	if !ok {
 		return
 	}
-	for _, f := range w.inForce {
+	for _, listing := range w.inForce {
 		// If a listing is newer than the identity check, the payer must be identified again.
-		if max(f.Listing.ID.Leaf, f.Listing.Rev.Leaf, f.Listing.Cause.Leaf) > check.leaf {
+		if max(listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf) > check.leaf {
 			return
 		}
 	}
@@ -174,9 +176,9 @@ func (q *Query) hasPayersDevice() bool {
 	return false
 }
 
-// allowsIdentityCheck reports whether an identity check can replace step_up if the verdict has this
-// reason. It cannot if the node's data was stale or damaged, if a rule failed, if a part of the
-// query could not be read, or if the institution's own exception demands step_up.
+// allowsIdentityCheck reports whether an identity check can override step_up in a verdict with this
+// reason. It cannot if the node's data was stale or damaged, a rule failed, part of the query was
+// unreadable, or the institution's own exception demands step_up.
 func allowsIdentityCheck(r *risk.Reason) bool {
 	switch r.Rule {
 	case risk.ReasonStale, risk.ReasonDamage, risk.ReasonError:
@@ -184,7 +186,7 @@ func allowsIdentityCheck(r *risk.Reason) bool {
 	case risk.ReasonInput:
 		return r.Advice == risk.Allow
 	case risk.ReasonOverride:
-		return r.Advice < risk.StepUp // else the institution itself demands it
+		return r.Advice < risk.StepUp
 	}
 	return true // a listing or a rule
 }
@@ -192,14 +194,14 @@ func allowsIdentityCheck(r *risk.Reason) bool {
 // identityCheck is the combined result of several identity checks.
 type identityCheck struct {
 	subject int    // index of an identifier of the payer
-	leaf    uint64 // the last leaf of the ledger at the time of the check
+	leaf    uint64 // the last ledger index at the time of the identity check
 	expires int64
 }
 
-// findIdentityCheck returns the identity check that covers a query. Each identifier of the payer
-// needs an identity check on this device. Otherwise, a stolen card would pass together with a phone
-// that was checked.
-func (w *work) findIdentityCheck(q *Query, scope identityScope) (found identityCheck, ok bool) {
+// findIdentityCheck returns the identity check that covers a query. Every payer identifier must
+// have been verified on this device. Otherwise a stolen card would pass when combined with a
+// verified phone.
+func (w *work) findIdentityCheck(q *Query, scope identityScope) (result identityCheck, ok bool) {
 	for i := range q.Subjects {
 		if !q.Subjects[i].IsPayer() {
 			continue
@@ -215,16 +217,16 @@ func (w *work) findIdentityCheck(q *Query, scope identityScope) (found identityC
 			case e == nil:
 				return identityCheck{}, false
 			case !ok:
-				found, ok = identityCheck{i, e.Leaf, e.Expires}, true
+				result, ok = identityCheck{i, e.Leaf, e.Expires}, true
 			}
-			found.leaf, found.expires = min(found.leaf, e.Leaf), min(found.expires, e.Expires)
+			result.leaf, result.expires = min(result.leaf, e.Leaf), min(result.expires, e.Expires)
 		}
 	}
-	return found, ok
+	return result, ok
 }
 
-// findIdentityCheckOn returns the identity check of a payer's identifier on a device or at a place. It returns nil if
-// there is none, or if a check on the device has failed since.
+// findIdentityCheckOn returns the identity check for one payer identifier on a device, terminal or
+// store. It returns nil if there is none, or if a later identity check on the device failed.
 func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
 	for p := range payer.Asked {
 		for d := range device.Asked {
@@ -232,15 +234,15 @@ func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) 
 				continue
 			}
 			key := scope.key(&payer.Asked[p], &device.Asked[d])
-			e, known := w.view.identities.find(w.checker.hasher.fingerprint(key), key, w.now)
-			if !known {
+			success, ok := w.view.identities.find(w.checker.hasher.fingerprint(key), key, w.now)
+			if !ok {
 				continue
 			}
-			failed := scope.key(&device.Asked[d], &device.Asked[d])
-			if f, known := w.view.identities.find(w.checker.hasher.fingerprint(failed), failed, w.now); known && f.Changed >= e.Changed {
+			failureKey := scope.key(&device.Asked[d], &device.Asked[d])
+			if failure, ok := w.view.identities.find(w.checker.hasher.fingerprint(failureKey), failureKey, w.now); ok && failure.Changed >= success.Changed {
 				return nil
 			}
-			return e
+			return success
 		}
 	}
 	return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newPayerQuery returns a query with the phone and the card of a payer, a device and a payee. Each number
-// stands for one identifier; 0 leaves it out. Each identifier has tokens in two epochs.
+// newPayerQuery returns a query with a payer's phone and card, a device and a payee. Each argument
+// selects a test identifier, and 0 omits it. Each identifier has tokens for two key epochs.
 func newPayerQuery(phone, card, device, payee int) *Query {
 	q := &Query{Institution: "acme"}
 	addSubject := func(role risk.Role, kind risk.Kind, number int) {
@@ -30,8 +30,8 @@ func newPayerQuery(phone, card, device, payee int) *Query {
 	return q
 }
 
-// saveIdentityCheck records that the payer of a query was identified. leaf is the last leaf of the
-// ledger at that time.
+// saveIdentityCheck records that the payer in q passed an identity check when leaf was the last
+// ledger index.
 func saveIdentityCheck(c *Checker, q *Query, leaf uint64, expires int64) {
 	change := ExceptionChange{Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: expires, Keep: farFuture, Leaf: leaf, Changed: int64(leaf)}}
 	for _, k := range IdentityKeys(q.Institution, q.Subjects) {
@@ -41,8 +41,7 @@ func saveIdentityCheck(c *Checker, q *Query, leaf uint64, expires int64) {
 	c.SetIdentityChecks(set)
 }
 
-// failIdentityCheck records that an identity check of the payer with card 2 has failed on device 3.
-// Such a record has the keys of the device alone; see [DeviceKeys].
+// failIdentityCheck records a failed identity check on device 3; see [DeviceKeys].
 func failIdentityCheck(c *Checker, changed int64) {
 	q := newPayerQuery(0, 2, 3, 0)
 	change := ExceptionChange{Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: farFuture, Keep: farFuture, Changed: changed}}
@@ -68,9 +67,9 @@ rules:
   - {id: large, phase: [in], when: "payment.amount > 500", advice: step_up, reason: {en: Large., zh: 大额}}
 `
 
-// newWithListedPayee returns a checker with a listing of the query's payee. The listing has the advice
+// newCheckerWithListedPayee returns a checker with a listing of the query's payee. The listing has the advice
 // step_up.
-func newWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(*risk.Standing)) *Checker {
+func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(*risk.Standing)) *Checker {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{Now: func() time.Time { return now }, MaxAge: time.Minute, StaleAdvice: risk.StepUp})
 	key := Key{risk.KindMerchant, q.Subjects[3].Asked[0].Token}
@@ -120,7 +119,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"a stricter listing":                                  {editListing: func(s *risk.Standing) { s.Body.Action = risk.Limit }, want: risk.Limit},
 		"a rule with stricter advice":                         {editQuery: amount(6000), want: risk.Limit},
 		"a rule that fails":                                   {editQuery: amount(7), want: risk.StepUp},
-		"an identifier that is not read":                      {editQuery: func(_ *Checker, q *Query) { q.Notes = []Note{{Text: "unread", Fails: true}} }, want: risk.StepUp},
+		"an unreadable identifier":                            {editQuery: func(_ *Checker, q *Query) { q.Notes = []Note{{Text: "unread", Fails: true}} }, want: risk.StepUp},
 		"a listing from after the identity check":             {editListing: func(s *risk.Standing) { s.Listing.ID.Leaf = 8 }, want: risk.StepUp},
 		"a listing that was revised after the identity check": {editListing: func(s *risk.Standing) { s.Listing.Rev.Leaf = 8 }, want: risk.StepUp},
 		"a listing that was resumed after the identity check": {editListing: func(s *risk.Standing) { s.Listing.Cause.Leaf = 8 }, want: risk.StepUp},
@@ -137,7 +136,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"an exception with the advice step_up":                {editQuery: addException(risk.StepUp), want: risk.StepUp},
 	} {
 		q := newPayerQuery(1, 2, 3, 4)
-		checker := newWithListedPayee(t, now, q, c.editListing)
+		checker := newCheckerWithListedPayee(t, now, q, c.editListing)
 		if v := mustCheck(t, checker, q); v.Advice != risk.StepUp && name != "a stricter listing" {
 			t.Fatalf("%s: before the identity check: %s", name, v.Advice)
 		}
@@ -149,13 +148,12 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		hasIdentityReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonIdentity })
 		hasListingReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == "" && r.Advice >= risk.StepUp })
 		if v.Advice != c.want || hasIdentityReason != (c.want < risk.StepUp) || !hasListingReason && q.Subjects[len(q.Subjects)-1].Kind == risk.KindMerchant && !strings.Contains(name, "own exception") {
-			t.Errorf("%s: %s, want %s; reasons %+v", name, v.Advice, c.want, v.Reasons)
+			t.Errorf("%s: got %s, want %s; reasons %+v", name, v.Advice, c.want, v.Reasons)
 		}
 	}
 }
 
-// If the payer has a placeholder as its e-mail address or phone, no identity check of this value is
-// needed.
+// A payer identifier that is a placeholder, such as "unknown", needs no identity check.
 func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	q, source := newPayerQuery(1, 2, 3, 4), newTestSource()
 	placeholder := q.Subjects[1].Asked[0].Token

@@ -2,15 +2,16 @@ package check
 
 import "github.com/risknet/risknet/risk"
 
-// limitedSource stops the build of a filter if there is not enough memory for its keys.
+// limitedSource is a Source that stops iterating over tokens when ensureMemory fails. This aborts
+// the build of a filter that would not fit in memory.
 type limitedSource struct {
 	Source
 	ensureMemory func(keys int) error
 }
 
-// keysPerMemoryTest is the number of keys after which the memory is tested again. These keys take
-// less than 2 MB.
-const keysPerMemoryTest = 1 << 16
+// keysPerMemoryCheck is the number of keys between calls to ensureMemory. That many keys take less
+// than 2 MB.
+const keysPerMemoryCheck = 1 << 16
 
 func (c *Checker) limitMemory(source Source) Source {
 	if c.config.Room == nil {
@@ -20,10 +21,10 @@ func (c *Checker) limitMemory(source Source) Source {
 }
 
 func (s limitedSource) Tokens(version uint64, yield func(risk.Kind, risk.Token, Sum) error) error {
-	keys := 0
+	keyCount := 0
 	return s.Source.Tokens(version, func(kind risk.Kind, token risk.Token, sum Sum) error {
-		if keys++; keys%keysPerMemoryTest == 0 {
-			if err := s.ensureMemory(keys); err != nil {
+		if keyCount++; keyCount%keysPerMemoryCheck == 0 {
+			if err := s.ensureMemory(keyCount); err != nil {
 				return err
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// If a token key is stolen, the network opens a new epoch, which is the period of another token
-// key. All subjects get new tokens, and their payments must stay counted.
+// Rotating the token key starts a new epoch, in which every subject has a new token. The payment
+// counters must carry over.
 func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
 	for name, slots := range map[string]int{"with free slots": 1000, "in the slot of the former token": 4} {
 		t.Run(name, func(t *testing.T) {
@@ -33,11 +33,11 @@ func TestPaymentsStayCountedInANewEpoch(t *testing.T) {
 				for range 5 {
 					m := checkPayment(phoneTokens)
 					if m.Count[2] != payments || m.Amount[2] != 100*payments || m.Payments != payments || m.Parties[2] > 1 {
-						t.Fatalf("under %d epochs, after %d payments: %+v", len(phoneTokens), payments, m)
+						t.Fatalf("with tokens of %d epochs: want %d payments, got %+v", len(phoneTokens), payments, m)
 					}
 					payments++
 				}
-				for otherSubject := range byte(3) { // other subjects fill the rest of the set
+				for otherSubject := range byte(3) { // fill the remaining slots with other subjects
 					now = now.Add(time.Second)
 					checkPayment([]risk.Asked{{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{100 + otherSubject}}})
 				}

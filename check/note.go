@@ -2,13 +2,13 @@ package check
 
 import "github.com/risknet/risknet/risk"
 
-// Note is a remark about the query for the answer, such as a part that could not be read or was
-// ignored. The caller may have meant something else.
+// Note is a warning about the query that is included in the answer. For example, part of the query
+// was unreadable or was ignored.
 type Note struct {
-	Text, TextZH string // the field, its fault, and the cure
-	Subject      int    // index of the subject that it is about; -1 for none
-	// Fails is true if the rest of the query is not enough for an answer. Then the advice is at
-	// least the rule set's advice for errors.
+	Text, TextZH string // the field, the problem and the fix, in English and Chinese
+	Subject      int    // index in Query.Subjects, or -1
+	// Fails is true if the query cannot be answered reliably. The advice is then at least the rule
+	// set's on_error advice.
 	Fails bool
 }
 
@@ -26,7 +26,7 @@ func (w *work) addNote(note *Note) {
 	w.addReason(reason)
 }
 
-// errorAdvice returns the advice of the active rule set for errors. Without a rule set, it is the
+// errorAdvice returns the active rule set's on_error advice. Without a rule set, it returns the
 // advice for stale data, which is never allow.
 func (w *work) errorAdvice() risk.Advice {
 	if w.view.Program == nil {

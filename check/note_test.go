@@ -17,8 +17,8 @@ rules:
     reason: {en: The payee is listed., zh: 收款方在名单内。}
 `
 
-// If a part of the query could not be read, the answer says so. Its advice is at least the rule
-// set's advice for errors.
+// A note about an unreadable part of the query appears in the answer. If the note has Fails set,
+// the rule set's on_error advice applies.
 func TestNotesAreInTheAnswer(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{})
 	q := queryFor(keysFrom(0, 1)...)
@@ -28,7 +28,7 @@ func TestNotesAreInTheAnswer(t *testing.T) {
 	}
 	q.Notes = []Note{{Text: "subjects[1].value: cannot be read", Subject: 1, Fails: true}}
 	if v := mustCheck(t, c, q); v.Advice != risk.StepUp {
-		t.Fatalf("without rules: %s", v.Advice)
+		t.Fatalf("without rules: got %s, want step_up", v.Advice)
 	}
 	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(noteRules)}}})
 	for phase, want := range map[risk.Phase]risk.Advice{risk.PhasePre: risk.Deny, risk.PhaseIn: risk.Limit, risk.PhasePost: risk.Observe} {

@@ -15,8 +15,8 @@ rules:
   - {id: farm, phase: in, when: device.parties_1h >= 3, advice: deny, reason: {en: a, zh: 一}}
 `
 
-// If one device pays for many payers, it may belong to an account farm. This must show with and
-// without a role of the device.
+// A device that pays for many payers may belong to an account farm. Its counterparties must be
+// counted whether or not the query gives the device a role.
 func TestDeviceCountsItsCounterparties(t *testing.T) {
 	for name, c := range map[string]struct {
 		role risk.Role
@@ -32,7 +32,7 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: NewDynamics(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 			checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(partiesRules)}}})
 			var q *Query
-			for payer := range byte(6) { // the last check reads the counts of the payers before it
+			for payer := range byte(6) { // the sixth check sees the five earlier payers
 				q = &Query{Payment: risk.Payment{TransactionID: fmt.Sprint(payer), Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}}
 				device := Key{risk.KindDevice, risk.Token{1}}
 				addSubject := func(k Key, role risk.Role) {

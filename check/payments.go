@@ -10,27 +10,25 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// paymentTable records which payments were counted for which subjects. So a payment counts once,
-// even if several queries are about it. And if a payment is checked again, its own first count does
-// not influence the answer.
+// paymentTable remembers which payments were already counted for which subjects. A payment that is
+// checked several times is thus counted once, and does not count against itself.
 //
-// Each entry is one word of a fixed array. A payment belongs to a set of eight places, which share
-// a cache line. A new entry replaces the oldest entry of its set. If two goroutines add the same
-// payment at once, both choose the same place, because an entry is only replaced by a newer one. So
-// one goroutine finds the entry of the other.
+// The table is a fixed array of 64-bit entries, grouped into sets of eight that share a cache line.
+// A new entry replaces the oldest entry of its set. Two goroutines that add the same payment at
+// once choose the same position, because an entry is only ever replaced by a newer one. So the
+// loser of the race finds the winner's entry.
 type paymentTable struct {
 	entries []uint64
 	sets    uint64
 
-	// newSets marks the sets with new entries. changed marks the sets with older entries that have
-	// changed. Both are nil if payments are not saved.
-	newSets, changedSets marks
+	// newSets marks the sets with new entries, and changedSets marks the sets whose older entries
+	// changed. Both are nil if payments are not saved to disk.
+	newSets, changedSets dirtyBits
 }
 
-// An entry has three parts, from the upper bits down: a hash of payment and subject, the time when
-// the payment was counted, in ticks, and the changes that it made. The changes are one bit for the
-// usual amounts, and one bit for each window (time span of the counters) in which the counterparty
-// of the payment was new. Zero is a free place.
+// From the top bit down, an entry holds a hash of payment and subject, the time of counting in
+// ticks, and change flags. One flag says that the amount was added to the subject's habit. The
+// others say, for each counter window, that the counterparty was new. A zero entry is free.
 const (
 	changeBits   = 1 + rules.Windows
 	tickBits     = 18 // 22 days; after that, an old entry looks new again
@@ -40,21 +38,21 @@ const (
 	changedHabit = 1
 )
 
-// A payment without a transaction id is identified by its parties, its amount and its time. The
-// bits of timeMask in its hash have the time in ticks, so that find also recognises a nearby time.
-// The time starts again from zero after five days.
+// A payment without a transaction id is identified by its parties, amount and time. The time, in
+// ticks, is stored in the timeMask bits of the hash, so that find can match a nearby time. It wraps
+// around after five days.
 const (
-	timeShift = 3 // the bits below choose the place in a set
+	timeShift = 3 // the lower bits select the position in a set
 	timeMask  = math.MaxUint16 << timeShift
 )
 
-// maxTimeDifference is the maximum time between two queries about the same payment without a
-// transaction id: a minute, in ticks.
+// maxTimeDifference is one minute, in ticks. Without a transaction id, queries that are further
+// apart count as different payments.
 const maxTimeDifference = int64(time.Minute/time.Millisecond) / tick
 
 // withTime puts the time of a payment without a transaction id into its hash.
-func withTime(hash uint64, at int64) uint64 {
-	return hash&^timeMask | uint64(at/tick)<<timeShift&timeMask
+func withTime(hash uint64, paymentTime int64) uint64 {
+	return hash&^timeMask | uint64(paymentTime/tick)<<timeShift&timeMask
 }
 
 // isNear reports whether an entry and a hash belong to the same payment without a transaction id.
@@ -64,14 +62,14 @@ func isNear(entry, hash uint64) bool {
 	return (stored^hash)&^timeMask<<hashShift == 0 && -maxTimeDifference <= int64(difference) && int64(difference) <= maxTimeDifference
 }
 
-// tick is the bucket width of the shortest window, in milliseconds. All other widths are multiples
-// of it. So a time in ticks determines the bucket in each window.
+// tick is the bucket width of the shortest counter window, in milliseconds. All other widths are
+// multiples of it, so a time in ticks determines the bucket in every window.
 const tick = int64(time.Minute/time.Millisecond) / bucketsPerWindow
 
-// maxEntryAge is how long a payment is recognised if a query is about it again: a day, in ticks.
+// maxEntryAge is how long a repeated payment is recognised: one day, in ticks.
 const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tick
 
-func newPayments(count int) paymentTable {
+func newPaymentTable(count int) paymentTable {
 	sets := (count + placesPerSet - 1) / placesPerSet
 	return paymentTable{entries: hugepages.Make[uint64](sets * placesPerSet), sets: uint64(sets)}
 }
@@ -81,30 +79,29 @@ func (p *paymentTable) setOf(hash uint64) []uint64 {
 	return p.setAt(i)
 }
 
-// setAt returns a set by its number.
 func (p *paymentTable) setAt(i uint64) []uint64 {
 	return p.entries[i*placesPerSet : (i+1)*placesPerSet]
 }
 
-// markSet marks the set of a payment. It does nothing if payments are not saved, or if the payment
-// cannot be identified.
-func (p *paymentTable) markSet(in marks, hash uint64) {
-	if in == nil || hash == 0 {
+// markSet marks a payment's set in dirty. It does nothing if dirty is nil or if hash is zero, which
+// means that the payment cannot be identified.
+func (p *paymentTable) markSet(dirty dirtyBits, hash uint64) {
+	if dirty == nil || hash == 0 {
 		return
 	}
 	i, _ := bits.Mul64(hash, p.sets)
-	in.set(i)
+	dirty.set(i)
 }
 
-// entryOf returns a new entry. It has only the lower bits of the hash, because the number of the
-// set follows from the upper bits.
-func entryOf(hash uint64, now int64) uint64 {
-	when := uint64(now/tick) & (1<<tickBits - 1)
-	return hash<<hashShift | when<<changeBits
+// newPaymentEntry returns an entry for a payment. It stores only the lower bits of the hash,
+// because the upper bits select the set.
+func newPaymentEntry(hash uint64, now int64) uint64 {
+	ticks := uint64(now/tick) & (1<<tickBits - 1)
+	return hash<<hashShift | ticks<<changeBits
 }
 
-// entryAge returns the age of an entry. It is negative if another check has read the clock a
-// little later.
+// entryAge returns the age of an entry in ticks. The age can be negative if a concurrent check read
+// the clock slightly later.
 func entryAge(entry uint64, now int64) int64 {
 	age := (now/tick - int64(entry>>changeBits)) << (64 - tickBits)
 	return age >> (64 - tickBits)
@@ -118,21 +115,19 @@ func isSamePayment(entry, hash uint64, now int64, hasID bool) bool {
 	return -maxEntryAge < age && age <= maxEntryAge
 }
 
-// entryPlace is the place of a payment's entry. If there is no entry yet, it is the place for a new
-// entry.
+// entryPlace is the position of a payment's entry, or the position at which a new entry would go.
 type entryPlace struct {
 	word      *uint64 // nil for a payment that cannot be identified
-	entry     uint64  // the content of that place
-	isCounted bool    // the entry is the payment's, and at most a day old
+	entry     uint64  // the value that was loaded from word
+	isCounted bool    // entry belongs to this payment and has not expired
 	hasID     bool    // the payment has a transaction id
 }
 
-// prefetch starts to load the cache line of a payment. The caller uses the result, so that the compiler
-// does not remove the load.
+// prefetch loads the cache line of a payment's set. The caller must use the result, so that the
+// compiler keeps the load.
 func (p *paymentTable) prefetch(hash uint64) uint64 { return atomic.LoadUint64(&p.setOf(hash)[0]) }
 
-// find returns the place of a payment. The hash is computed from the payment and one of its
-// subjects.
+// find returns the position for a payment. hash covers the payment and one of its subjects.
 func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPlace {
 	set, oldest, oldestAge := p.setOf(hash), entryPlace{}, int64(-1)
 	for i := range uint64(placesPerSet) {
@@ -152,10 +147,10 @@ func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPlace {
 	return oldest
 }
 
-// add writes the entry of a payment that is about to be counted. Place is the result of find. If
-// isCounted is set in the returned place, the payment was counted before.
+// add writes the entry for a payment that is about to be counted. place is the result of find. If
+// the returned isCounted is true, the payment was already counted.
 func (p *paymentTable) add(place entryPlace, hash uint64, now int64) entryPlace {
-	entry := entryOf(hash, now)
+	entry := newPaymentEntry(hash, now)
 	for range maxAttempts {
 		if place.isCounted || place.word == nil {
 			return place
@@ -168,19 +163,19 @@ func (p *paymentTable) add(place entryPlace, hash uint64, now int64) entryPlace 
 	return entryPlace{} // not recorded, so another query counts it again
 }
 
-// finish adds the changes that a payment has made to its entry. If the payment was not counted
-// after all, finish removes the entry, so that the next query counts the payment.
-func (place entryPlace) finish(changed uint64, counted bool) {
+// finish stores the change flags in the payment's entry. If counted is false, it removes the entry
+// instead, so that the next query counts the payment.
+func (place entryPlace) finish(changeFlags uint64, counted bool) {
 	switch {
 	case place.word == nil:
 	case counted:
-		atomic.CompareAndSwapUint64(place.word, place.entry, place.entry|changed)
+		atomic.CompareAndSwapUint64(place.word, place.entry, place.entry|changeFlags)
 	default:
 		atomic.CompareAndSwapUint64(place.word, place.entry, 0)
 	}
 }
 
-// mixHashes mixes two numbers into one that depends on each of their bits.
+// mixHashes combines a and b into a hash that depends on all of their bits.
 func mixHashes(a, b uint64) uint64 {
 	high, low := bits.Mul64(a^0x9e3779b97f4a7c15, b^0xd6e8feb86659fd93)
 	return high ^ low

@@ -27,8 +27,8 @@ func newPayerTest(t *testing.T, rules string) *payerTest {
 	return test
 }
 
-// check checks a payment to a payee. It returns the counts and usual amounts of the payer that rules
-// have read.
+// check checks a payment to a payee. It returns the payer's counters as the rules saw them, and the
+// advice.
 func (test *payerTest) check(p risk.Payment, payee int) (rules.Moves, risk.Advice) {
 	test.t.Helper()
 	test.q = queryFor(Key{risk.KindMerchant, risk.Token{9, byte(payee), byte(payee >> 8)}})
@@ -39,15 +39,14 @@ func (test *payerTest) check(p risk.Payment, payee int) (rules.Moves, risk.Advic
 	return test.q.work.facts.ByRole[risk.RolePayer].Moves, v.Advice
 }
 
-// payeeVelocity checks a payment. It returns the counts and usual amounts of the payee that rules
-// have read.
+// payeeVelocity checks a payment, and returns the payee's counters as the rules saw them.
 func (test *payerTest) payeeVelocity(q *Query) rules.Moves {
 	test.t.Helper()
 	mustCheck(test.t, test.c, q)
 	return q.work.facts.ByRole[risk.RolePayee].Moves
 }
 
-// countToday returns the number of payments that the payer has made within a day.
+// countToday returns the number of the payer's payments in the last 24 hours.
 func (test *payerTest) countToday() int64 {
 	test.t.Helper()
 	m, _ := test.check(risk.Payment{Phase: risk.PhasePost}, 0)
@@ -72,7 +71,7 @@ func TestRepeatedQueryCountsOnePayment(t *testing.T) {
 	for name, c := range map[string]struct {
 		second risk.Payment
 		payee  int
-		after  time.Duration
+		delay  time.Duration
 		want   int64
 	}{
 		"a retry after a timeout":                      {first, 1, time.Second, 1},
@@ -97,7 +96,7 @@ func TestRepeatedQueryCountsOnePayment(t *testing.T) {
 				test.q.Payment.TransactionID = fmt.Sprint("other ", i)
 				mustCheck(t, test.c, test.q)
 			}
-			test.now = test.now.Add(c.after)
+			test.now = test.now.Add(c.delay)
 			test.check(c.second, c.payee)
 			if got := test.countToday(); got != c.want {
 				t.Errorf("%d payments are counted, want %d", got, c.want)
@@ -114,13 +113,13 @@ func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
 		edit(&p)
 		return p
 	}
-	setTime := func(after time.Duration) func(*risk.Payment) {
-		return func(p *risk.Payment) { p.Time = startTime + after.Milliseconds() }
+	setTime := func(delay time.Duration) func(*risk.Payment) {
+		return func(p *risk.Payment) { p.Time = startTime + delay.Milliseconds() }
 	}
 	for name, c := range map[string]struct {
 		first, second risk.Payment
 		payee         int
-		after         time.Duration
+		delay         time.Duration
 		want          int64
 	}{
 		"a retry after a timeout":                      {first, first, 1, time.Second, 1},
@@ -145,7 +144,7 @@ func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
 				test.q.Subjects[1].Asked[0].Token = risk.Token{2, byte(i)}
 				mustCheck(t, test.c, test.q)
 			}
-			test.now = test.now.Add(c.after)
+			test.now = test.now.Add(c.delay)
 			test.check(c.second, c.payee)
 			if got := test.countToday(); got != c.want {
 				t.Errorf("%d payments are counted, want %d", got, c.want)
@@ -156,39 +155,38 @@ func TestRepeatedQueryWithoutAnIDCountsOnePayment(t *testing.T) {
 
 // Without a payer and a transaction id, two payments to a merchant look the same. So each query
 // counts as a payment.
-func TestQueriesWithoutIDAndPayerCountEach(t *testing.T) {
+func TestQueriesWithoutIDOrPayerAreCountedSeparately(t *testing.T) {
 	test := newPayerTest(t, strings.ReplaceAll(countingRules, "payer.", "payee."))
 	for i := range 4 {
 		q := queryFor(Key{risk.KindMerchant, risk.Token{9}})
 		q.Payment = risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}
 		if m := test.payeeVelocity(q); m.Count[2] != int64(i) {
-			t.Errorf("before payment %d there were %d", i+1, m.Count[2])
+			t.Errorf("payment %d: got a count of %d, want the number of earlier payments", i+1, m.Count[2])
 		}
 	}
 }
 
-// A payment does not count in its own answer. So rules decide the same, no matter how often the
-// payment is checked.
+// A payment is not counted in its own check, so repeating the check yields the same result.
 func TestPaymentDoesNotCountInItsOwnAnswer(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 2))
-	once, often := newPayerTest(t, countingRules), newPayerTest(t, countingRules)
+	rng := rand.New(rand.NewPCG(1, 2))
+	checkedOnce, checkedRepeatedly := newPayerTest(t, countingRules), newPayerTest(t, countingRules)
 	for i := range 5000 {
-		p := risk.Payment{TransactionID: fmt.Sprint(i), Amount: 1 + draw.Int64N(1000), Currency: "CNY", Phase: risk.PhaseIn}
-		if draw.IntN(20) == 0 {
+		p := risk.Payment{TransactionID: fmt.Sprint(i), Amount: 1 + rng.Int64N(1000), Currency: "CNY", Phase: risk.PhaseIn}
+		if rng.IntN(20) == 0 {
 			p.Amount *= 100 // the rules stop such a large payment
 		}
-		payee := draw.IntN(12)
-		want, wantAdvice := once.check(p, payee)
+		payee := rng.IntN(12)
+		want, wantAdvice := checkedOnce.check(p, payee)
 		for _, phase := range []risk.Phase{risk.PhasePre, risk.PhaseIn, risk.PhaseIn} {
 			p.Phase = phase
-			got, gotAdvice := often.check(p, payee)
+			got, gotAdvice := checkedRepeatedly.check(p, payee)
 			if got.Count != want.Count || got.Amount != want.Amount || got.Parties != want.Parties || got.Payments != want.Payments ||
 				!isNearlyEqual(got.Mean, want.Mean) || !isNearlyEqual(got.Spread, want.Spread) || phase == risk.PhaseIn && gotAdvice != wantAdvice {
 				t.Fatalf("payment %d, phase %s: %s on %+v\nwant %s on %+v", i, phase, gotAdvice, got, wantAdvice, want)
 			}
 		}
-		pause := time.Duration(draw.Int64N(int64(4 * time.Minute)))
-		once.now, often.now = once.now.Add(pause), often.now.Add(pause)
+		pause := time.Duration(rng.Int64N(int64(4 * time.Minute)))
+		checkedOnce.now, checkedRepeatedly.now = checkedOnce.now.Add(pause), checkedRepeatedly.now.Add(pause)
 	}
 }
 
@@ -201,7 +199,8 @@ func countOnce(d *Dynamics, k Key, s subjectPayment) {
 	d.countPayment(hashKey(k), &s)
 }
 
-// A payment is a usual amount unless its last answer has stopped it.
+// A payment's amount is part of the payer's usual amounts unless the latest check stopped the
+// payment.
 func TestLastAnswerDecidesWhetherAnAmountIsUsual(t *testing.T) {
 	d, k := NewDynamics(4), keyNumber(1)
 	countAnswered := func(id string, amount int64, isUsual bool) {
@@ -224,29 +223,28 @@ func TestLastAnswerDecidesWhetherAnAmountIsUsual(t *testing.T) {
 func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 	for round := range 2000 {
 		d, k := NewDynamics(4), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
-		d.payments = newPayments(placesPerSet)
+		d.payments = newPaymentTable(placesPerSet)
 		start := make(chan struct{})
-		var all sync.WaitGroup
+		var wg sync.WaitGroup
 		for i := range 4 {
-			all.Go(func() {
+			wg.Go(func() {
 				<-start
 				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same set
 				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 7, isUsual: true})
 			})
 		}
 		close(start)
-		all.Wait()
+		wg.Wait()
 		if m := velocityAt(d, k, startTime, 1); m.Count[0] > 5 || m.Count[0] < 5 && d.Lost() == 0 {
 			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, m.Count[0], d.Lost())
 		}
 	}
 }
 
-// If there is no space for more payments, the oldest are replaced.
 func TestOldestPaymentsAreReplaced(t *testing.T) {
-	p := newPayments(1024)
+	p := newPaymentTable(1024)
 	hash := func(i int) uint64 { return mixHashes(uint64(i), 1) }
-	countKnown := func(from, to int, now int64) (n int) {
+	countRemembered := func(from, to int, now int64) (n int) {
 		for i := from; i < to; i++ {
 			if p.find(hash(i), now, true).isCounted {
 				n++
@@ -259,10 +257,10 @@ func TestOldestPaymentsAreReplaced(t *testing.T) {
 		p.add(p.find(hash(i), now, true), hash(i), now)
 	}
 	end := startTime + 3000*tick
-	if newest, oldest := countKnown(2500, 3000, end), countKnown(0, 1000, end); newest < 480 || oldest > 10 {
-		t.Errorf("of the newest 500 there are %d, of the oldest 1000 there are %d", newest, oldest)
+	if newest, oldest := countRemembered(2500, 3000, end), countRemembered(0, 1000, end); newest < 480 || oldest > 10 {
+		t.Errorf("got %d of the newest 500 and %d of the oldest 1000, want at least 480 and at most 10", newest, oldest)
 	}
-	if n := countKnown(0, 3000, end+maxEntryAge*tick); n != 0 {
-		t.Errorf("%d are known after a day", n)
+	if n := countRemembered(0, 3000, end+maxEntryAge*tick); n != 0 {
+		t.Errorf("after a day: got %d remembered payments, want 0", n)
 	}
 }

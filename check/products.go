@@ -1,14 +1,13 @@
 package check
 
-// Products has the products that the payee's acquirer may use.
+// Products lists the payment products that the payee's acquirer may use.
 type Products struct {
 	IDs   string // separated by spaces
-	InUse bool   // at least one acquirer may use a product
-	Note  *Note  // set if there are none because of an error in the query
+	InUse bool   // true if any acquirer may use any product
+	Note  *Note  // set if IDs is empty because the query has an error
 }
 
-// setProducts sets the facts about products, if a rule reads them. Other checks only make this
-// comparison.
+// setProducts sets the facts about products. It does nothing unless a rule reads them.
 func (w *work) setProducts(q *Query) {
 	if !w.period.wants.Products || w.checker.config.Products == nil {
 		return

@@ -6,11 +6,10 @@ import (
 	"time"
 )
 
-// reachSets is the number of sets that [Dynamics.Reach] reads, spread over all sets.
+// reachSets is the number of evenly spaced sets that [Dynamics.Reach] samples.
 const reachSets = 1024
 
-// Remembers returns how long a subject without new payments is remembered; see [Dynamics.Reach].
-// Without dynamics it is zero.
+// Remembers returns [Dynamics.Reach] for the current time, or zero if the checker has no Dynamics.
 func (c *Checker) Remembers() time.Duration {
 	if c.config.Dynamics == nil {
 		return 0
@@ -18,15 +17,15 @@ func (c *Checker) Remembers() time.Duration {
 	return c.config.Dynamics.Reach(c.config.Now())
 }
 
-// Reach estimates how long a subject without new payments is remembered. In each set, a new subject
-// replaces the subject with the longest time since its last payment. Reach returns the median of
-// these longest times. While there are free slots, it is the time since the first payments.
+// Reach estimates how long an idle subject's counters survive before they are evicted. Each set of
+// slots evicts the subject that has been idle longest, so Reach returns the median of that idle
+// time across sets. While slots are still free, this is roughly the time since counting began.
 func (d *Dynamics) Reach(now time.Time) time.Duration {
 	var ages []int64
-	for at := uint64(0); at < d.sets; at += max(1, d.sets/reachSets) {
+	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
 		oldest := int64(0)
-		for i := range d.slots[at*slotsPerSet : (at+1)*slotsPerSet] {
-			slot := &d.slots[at*slotsPerSet+uint64(i)]
+		for i := range d.slots[setIndex*slotsPerSet : (setIndex+1)*slotsPerSet] {
+			slot := &d.slots[setIndex*slotsPerSet+uint64(i)]
 			if last := atomic.LoadInt64(&slot.last); atomic.LoadUint64(&slot.hash) != 0 && (oldest == 0 || last < oldest) {
 				oldest = last
 			}

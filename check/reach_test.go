@@ -12,19 +12,19 @@ func TestReachGrowsWithTheNumberOfSlots(t *testing.T) {
 	d, now := NewDynamics(64), startTime
 	reach := func() time.Duration { return d.Reach(time.UnixMilli(now)) }
 	if got := reach(); got != 0 {
-		t.Errorf("without payments, Reach returns %v", got)
+		t.Errorf("without payments: got %v, want 0", got)
 	}
-	for i := range 20_000 { // one new subject a second, so reach is about the number of slots in seconds
+	for i := range 20_000 { // one new subject per second, so 64 slots last about a minute
 		now += 1000
 		key := Key{Kind: risk.KindIP}
 		binary.BigEndian.PutUint64(key.Token[:], uint64(i)*0x9e3779b97f4a7c15)
 		countUsual(d, key, now, 1)
 	}
 	if got := reach(); got < 30*time.Second || got > 90*time.Second {
-		t.Errorf("a subject in 64 places is remembered for %v, want about a minute", got)
+		t.Errorf("with 64 slots: got %v, want about a minute", got)
 	}
 	now += time.Hour.Milliseconds()
 	if got := reach(); got < time.Hour {
-		t.Errorf("after an hour without payments, Reach returns %v", got)
+		t.Errorf("after an idle hour: got %v, want at least an hour", got)
 	}
 }

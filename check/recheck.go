@@ -5,10 +5,10 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// CheckAgain checks an earlier payment again with the present listings, exceptions and rules.
-// Earlier has the facts of the first check of this payment. CheckAgain uses only their counters and
-// usual amounts. It does not count the payment again. It also ignores identity checks of the payer,
-// so the advice may be step_up where Check would return allow.
+// CheckAgain re-checks an earlier payment against the current listings, exceptions and rules. The
+// payment counters and usual amounts are taken from earlier, the facts of the original check, and
+// the payment is not counted again. CheckAgain ignores the payer's identity checks, so it may
+// advise step_up where Check would advise allow.
 func (c *Checker) CheckAgain(q *Query, earlier *rules.Facts, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -26,8 +26,7 @@ func (c *Checker) CheckAgain(q *Query, earlier *rules.Facts, v *risk.Verdict) er
 	return nil
 }
 
-// copyVelocity copies the counters and the usual amounts of the subjects from the facts of the earlier
-// check.
+// copyVelocity copies the subjects' counters and usual amounts from the earlier check.
 func (w *work) copyVelocity(earlier *rules.Facts) {
 	w.setFacts.Moves = true
 	for i := range w.facts.ByRole {
@@ -42,8 +41,9 @@ func (w *work) copyVelocity(earlier *rules.Facts) {
 	}
 }
 
-// Programs returns the programs of the last check of a query: first the active rule set without
-// braked rules, then the rules of the former set that replace braked rules. Each may be nil.
+// Programs returns the two programs that the last check of q used. The first is the active rule
+// set, minus the rules reverted by [Checker.Brake]. The second holds the former rules that replace
+// them. Either may be nil.
 func (q *Query) Programs() [2]*rules.Program {
 	p := q.work.period
 	return [2]*rules.Program{p.program, p.replacements}

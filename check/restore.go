@@ -6,34 +6,33 @@ import (
 	"time"
 )
 
-// Restoring loads the portions that [Dynamics.AppendChanges] returned to an earlier process, while
-// checks go on. Only one goroutine may use it.
+// Restoring loads the chunks ("portions") that an earlier process saved with
+// [Dynamics.AppendChanges]. Checks can run meanwhile, but a Restoring itself is not safe for
+// concurrent use.
 type Restoring struct {
 	d   *Dynamics
 	now int64
-	// restored has a mark for each slot whose subject was restored. Further records of this subject
-	// are older, and are ignored.
+	// restored holds the restoredMark of each slot's restored subject. Later records for the same
+	// subject are older, and are ignored.
 	restored []uint32
 	record   savedSubject
 
 	Subjects int   // restored subjects
 	Payments int   // restored payments, which are not counted again
-	Newest   int64 // last payment of a subject, Unix milliseconds; 0 for none
-	// Ahead is the number of records with a time in the future, because a clock was wrong. These
-	// records are ignored.
+	Newest   int64 // time of the newest payment in Unix ms; 0 if none
+	// Ahead is the number of records that were ignored because their time is in the future.
 	Ahead int
-	// Resized is true if payments were ignored, because [NewDynamicsFor] was called with another
-	// number of payments. If a query is about one of them again, it counts twice.
+	// Resized is true if payments were ignored because the size passed to [NewDynamicsFor] changed.
+	// Such a payment is counted twice if it is checked again.
 	Resized bool
 }
 
-// maxClockLead is how far a record may be ahead of this node's clock, in milliseconds. A record may
-// have the network's time instead of the node's. The network's time can be 5 minutes ahead, because
-// the network accepts commands with such a time.
+// maxClockLead is how far a record may be ahead of this node's clock, in milliseconds. Records can
+// carry the network's time, which may be up to 5 minutes ahead.
 const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
 
-// Restore starts to load saved portions. now is in Unix milliseconds. Until [Restoring.Done],
-// answers have a note if rules read counts, because some payments may be missing.
+// Restore starts loading saved portions. now is in Unix milliseconds. Until [Restoring.Done] is
+// called, answers that depend on counters include a warning that payments may be missing.
 func (d *Dynamics) Restore(now int64) *Restoring {
 	d.isRestoring.Store(true)
 	return &Restoring{d: d, now: now, restored: make([]uint32, len(d.slots))}
@@ -42,10 +41,12 @@ func (d *Dynamics) Restore(now int64) *Restoring {
 // Done ends the restore.
 func (r *Restoring) Done() { r.d.isRestoring.Store(false) }
 
-// Add loads a portion. savedAt is its time in Unix milliseconds. The newest portion must come
-// first, because only the first record of each subject counts. Portions of payments should come
-// before portions of subjects. Otherwise, a payment may count twice if a query is about it again
-// meanwhile. If a portion is damaged, Add loads the records before the damage and returns an error.
+// Add loads a portion that was saved at savedAt, in Unix milliseconds. If the portion is damaged,
+// Add loads the records before the damage and returns an error.
+//
+// Portions must be added newest first, because only the first record of each subject is used.
+// Portions of payments should precede portions of subjects, or a payment that is checked again
+// meanwhile may be counted twice.
 func (r *Restoring) Add(portion []byte, savedAt int64) error {
 	reader := &portionReader{data: portion}
 	switch reader.byte() {
@@ -67,74 +68,74 @@ func (r *Restoring) Add(portion []byte, savedAt int64) error {
 		reader.failed = true
 	}
 	if reader.failed {
-		return errPortion
+		return errBadPortion
 	}
 	return nil
 }
 
-// IsOfPayments reports whether a portion has payments, and not subjects.
+// IsOfPayments reports whether a portion contains payments.
 func IsOfPayments(portion []byte) bool { return len(portion) > 0 && portion[0] == paymentsPortion }
 
-// restoreSubject adds a record to the payments that were counted since the start.
-func (r *Restoring) restoreSubject(m *savedSubject) {
-	if m.last > r.now+maxClockLead {
+// restoreSubject merges a saved record into the counters collected since startup.
+func (r *Restoring) restoreSubject(subject *savedSubject) {
+	if subject.last > r.now+maxClockLead {
 		r.Ahead++
 		return
 	}
-	if r.now-m.last > IdleMillis {
+	if r.now-subject.last > IdleMillis {
 		return
 	}
-	if e, ok := r.d.habits.take(m.hash, r.now); ok { // a newer record of the usual amounts was restored
-		last := max(m.last, e.last())
-		m.last, m.currency, m.habit, m.signs = last, e.currency(), e.habit(), e.signs().moveTo(e.last(), last)
+	if e, ok := r.d.habits.take(subject.hash, r.now); ok { // a newer habit was already restored
+		last := max(subject.last, e.last())
+		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().moveTo(e.last(), last)
 	}
-	i, sequence := r.lockSlot(m.hash)
+	i, sequence := r.lockSlot(subject.hash)
 	sl := &r.d.slots[i]
-	known := atomic.LoadUint64(&sl.hash)
+	slotHash := atomic.LoadUint64(&sl.hash)
 	switch {
-	case known == m.hash && r.restored[i] == restoredMark(m.hash): // a newer record was restored
+	case slotHash == subject.hash && r.restored[i] == restoredMark(subject.hash): // a newer record was restored
 		atomic.StoreUint32(&sl.sequence, sequence)
 		return
-	case known != 0 && known != m.hash && sl.last >= m.last: // the set is full of newer subjects
+	case slotHash != 0 && slotHash != subject.hash && sl.last >= subject.last: // the set is full of newer subjects
 		atomic.StoreUint32(&sl.sequence, sequence)
-		if e, ok := newHabitEntry(m.hash, m.habit, m.currency, m.last, m.signs); ok && m.habit.count > 0 {
+		if e, ok := newHabitEntry(subject.hash, subject.habit, subject.currency, subject.last, subject.signs); ok && subject.habit.count > 0 {
 			r.d.habits.put(e)
 		}
 		return
-	case known == 0: // a free slot
+	case slotHash == 0: // a free slot
 		r.d.subjectCount.Add(1)
-	case known != m.hash:
+	case slotHash != subject.hash:
 		r.d.moveHabitOut(sl)
 		sl.clear()
 		atomic.StoreInt64(&sl.last, 0)
 	}
-	atomic.StoreUint64(&sl.hash, m.hash)
-	sl.merge(m)
+	atomic.StoreUint64(&sl.hash, subject.hash)
+	sl.merge(subject)
 	atomic.StoreUint32(&sl.sequence, sequence+2)
-	r.restored[i] = restoredMark(m.hash)
+	r.restored[i] = restoredMark(subject.hash)
 	r.Subjects++
-	r.Newest = max(r.Newest, m.last)
+	r.Newest = max(r.Newest, subject.last)
 }
 
-// lockSlot locks the slot of a subject, or one for a new subject. It waits while checks use the set, because
-// giving up would lose a month of data.
-func (r *Restoring) lockSlot(hash uint64) (place uint64, sequence uint32) {
+// lockSlot locks the subject's slot, or a slot for a new subject. It retries until it succeeds,
+// because giving up would lose a month of data.
+func (r *Restoring) lockSlot(hash uint64) (index uint64, sequence uint32) {
 	r.d.GrowHabits()
 	for {
-		if place, sequence = r.d.lockSlot(hash); place != noSlot {
-			return place, sequence
+		if index, sequence = r.d.lockSlot(hash); index != noSlot {
+			return index, sequence
 		}
 		runtime.Gosched()
 	}
 }
 
-// restoreHabit adds the usual amounts of a subject to those since the start.
+// restoreHabit merges a subject's saved usual amounts into those collected since startup.
 func (r *Restoring) restoreHabit(e habitEntry) {
 	if e.last() > r.now+maxClockLead {
 		r.Ahead++
 		return
 	}
-	if _, known := r.d.habits.find(e.hash, r.now); known || e.hash == 0 || r.now-e.last() > IdleMillis {
+	if _, exists := r.d.habits.find(e.hash, r.now); exists || e.hash == 0 || r.now-e.last() > IdleMillis {
 		return // a newer record was restored, or the subject was idle for too long
 	}
 	r.d.GrowHabits()
@@ -149,17 +150,17 @@ func (r *Restoring) restoreHabit(e habitEntry) {
 	r.Newest = max(r.Newest, e.last())
 }
 
-// restoredMark returns a subject's mark for restored. It is never 0, which means none.
+// restoredMark returns a non-zero fingerprint of a subject's hash.
 func restoredMark(hash uint64) uint32 { return uint32(hash>>32^hash) | 1 }
 
 // merge adds a record to a slot that the caller has locked.
-func (sl *slot) merge(m *savedSubject) {
-	last := max(sl.last, m.last)
-	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).moveTo(sl.last, last)|m.signs.moveTo(m.last, last)))
+func (sl *slot) merge(subject *savedSubject) {
+	last := max(sl.last, subject.last)
+	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).moveTo(sl.last, last)|subject.signs.moveTo(subject.last, last)))
 	atomic.StoreInt64(&sl.last, last)
-	for w := range m.windows {
-		for b := range m.windows[w] {
-			saved, current := &m.windows[w][b], &sl.windows[w][b]
+	for w := range subject.windows {
+		for b := range subject.windows[w] {
+			saved, current := &subject.windows[w][b], &sl.windows[w][b]
 			if saved.count == 0 || current.number > saved.number {
 				continue // empty, or replaced by a newer bucket
 			}
@@ -174,14 +175,13 @@ func (sl *slot) merge(m *savedSubject) {
 		}
 	}
 	switch {
-	case m.habit.count == 0 || sl.usualCount > 0 && sl.currency != m.currency: // nothing to add, or a former currency
+	case subject.habit.count == 0 || sl.usualCount > 0 && sl.currency != subject.currency: // nothing to add, or the currency has changed
 	default:
-		atomic.StoreUint32(&sl.currency, m.currency)
-		sl.setHabit(sl.habit().merge(m.habit))
+		atomic.StoreUint32(&sl.currency, subject.currency)
+		sl.setHabit(sl.habit().merge(subject.habit))
 	}
 }
 
-// restorePayments restores the payments of a portion.
 func (r *Restoring) restorePayments(reader *portionReader, savedAt int64) {
 	p := &r.d.payments
 	if sets := reader.uvarint(); sets != p.sets {
@@ -193,15 +193,14 @@ func (r *Restoring) restorePayments(reader *portionReader, savedAt int64) {
 		if reader.failed = reader.failed || set >= p.sets; reader.failed {
 			return
 		}
-		for places := reader.byte(); places != 0; places &= places - 1 {
+		for bitmap := reader.byte(); bitmap != 0; bitmap &= bitmap - 1 {
 			entry := reader.uint64()
 			if reader.failed {
 				return
 			}
-			// An entry has only the lower bits of its time. The upper bits come from the time of
-			// the portion.
-			at := savedAt/tick - entryAge(entry, savedAt)
-			if since := r.now/tick - at; -maxClockLead/tick <= since && since <= maxEntryAge && p.restoreEntry(p.setAt(set), entry, r.now) {
+			// An entry stores only the lower bits of its time. The upper bits come from savedAt.
+			entryTicks := savedAt/tick - entryAge(entry, savedAt)
+			if age := r.now/tick - entryTicks; -maxClockLead/tick <= age && age <= maxEntryAge && p.restoreEntry(p.setAt(set), entry, r.now) {
 				r.Payments++
 			}
 		}
@@ -212,18 +211,18 @@ func (r *Restoring) restorePayments(reader *portionReader, savedAt int64) {
 func (p *paymentTable) restoreEntry(set []uint64, entry uint64, now int64) bool {
 	for range maxAttempts {
 		var oldest *uint64
-		replacedEntry, age := uint64(0), entryAge(entry, now)
+		replacedEntry, oldestAge := uint64(0), entryAge(entry, now)
 		for i := range set {
-			known := atomic.LoadUint64(&set[i])
-			if known != 0 && known>>hashShift == entry>>hashShift {
+			existing := atomic.LoadUint64(&set[i])
+			if existing != 0 && existing>>hashShift == entry>>hashShift {
 				return false // from a newer portion, or counted since the start
 			}
-			since := entryAge(known, now)
-			if known == 0 {
-				since = 1 << tickBits
+			existingAge := entryAge(existing, now)
+			if existing == 0 {
+				existingAge = 1 << tickBits
 			}
-			if since > age {
-				oldest, replacedEntry, age = &set[i], known, since
+			if existingAge > oldestAge {
+				oldest, replacedEntry, oldestAge = &set[i], existing, existingAge
 			}
 		}
 		if oldest == nil {

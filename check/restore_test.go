@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// savedPortions has the saved portions of a node, the oldest first.
+// savedPortions holds the chunks returned by AppendChanges, oldest first.
 type savedPortions struct {
 	portions [][]byte
 	savedAt  []int64
@@ -30,14 +30,14 @@ func (s *savedPortions) save(d *Dynamics, now int64, isFull bool) {
 	}
 }
 
-// restart loads the saved portions into a new process.
+// restart loads the saved portions into a new Dynamics.
 func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*Dynamics, *Restoring) {
 	t.Helper()
 	d := NewDynamics(subjects)
 	r := d.Restore(now)
-	for _, ofPayments := range []bool{true, false} {
+	for _, wantPayments := range []bool{true, false} {
 		for i := len(s.portions) - 1; i >= 0; i-- {
-			if IsOfPayments(s.portions[i]) != ofPayments {
+			if IsOfPayments(s.portions[i]) != wantPayments {
 				continue
 			}
 			if err := r.Add(s.portions[i], s.savedAt[i]); err != nil {
@@ -49,39 +49,38 @@ func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*Dynamic
 	return d, r
 }
 
-// newPhoneKey returns a phone with an evenly distributed token.
+// newPhoneKey returns a phone key with a uniformly distributed token.
 func newPhoneKey(i int) Key {
 	k := Key{Kind: risk.KindPhone}
 	binary.BigEndian.PutUint64(k.Token[:], mixHashes(uint64(i), 3))
 	return k
 }
 
-// After a restart from saved data, rules read the same counts as without the restart, and each
-// payment counts once.
+// After a restart, rules see the same counts as without it, and no payment is counted twice.
 func TestRestartKeepsTheCounts(t *testing.T) {
 	for seed := range uint64(20) {
-		draw := rand.New(rand.NewPCG(seed, 7))
+		rng := rand.New(rand.NewPCG(seed, 7))
 		now, d, saved := startTime, NewDynamics(2000), &savedPortions{}
 		d.Track()
 		countPayment := func(d *Dynamics, id int) {
 			payer := id % 40
-			money := encodeCurrency([]string{"CNY", "EUR"}[payer%2])
-			countOnce(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: money, counterparty: mixHashes(uint64(id%13), 1),
+			currency := encodeCurrency([]string{"CNY", "EUR"}[payer%2])
+			countOnce(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: currency, counterparty: mixHashes(uint64(id%13), 1),
 				hash: max(1, mixHashes(uint64(id), uint64(payer)+1)), isUsual: id%5 != 0})
 		}
-		first := 0
+		firstRecentID := 0
 		for id := range 600 {
 			countPayment(d, id)
-			if now += draw.Int64N(90_000); draw.IntN(40) == 0 {
-				now += draw.Int64N(5 * 24 * 3_600_000) // a time without payments
-				first = id + 1
+			if now += rng.Int64N(90_000); rng.IntN(40) == 0 {
+				now += rng.Int64N(5 * 24 * 3_600_000) // an idle period
+				firstRecentID = id + 1
 				saved.save(d, now, true)
 			} else {
-				saved.save(d, now, draw.IntN(50) == 0)
+				saved.save(d, now, rng.IntN(50) == 0)
 			}
 		}
-		if draw.IntN(2) == 0 {
-			now += draw.Int64N(24 * 3_600_000)
+		if rng.IntN(2) == 0 {
+			now += rng.Int64N(24 * 3_600_000)
 		}
 		restarted, _ := saved.restart(t, now, 2000)
 		for range 2 {
@@ -94,7 +93,7 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 					t.Fatalf("seed %d, payer %d:\ngot  %+v\nwant %+v", seed, payer, got, want)
 				}
 			}
-			for id := max(first, 560); id < 600; id++ { // the same payments are checked again after the restart
+			for id := max(firstRecentID, 560); id < 600; id++ { // the same payments are checked again after the restart
 				countPayment(d, id)
 				countPayment(restarted, id)
 			}
@@ -102,8 +101,7 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 	}
 }
 
-// While the saved data is loaded, new payments are counted. Afterwards, the counts must include
-// both.
+// Payments that arrive during a restore are added to the restored counts.
 func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 	d, saved := NewDynamics(100), &savedPortions{}
 	d.Track()
@@ -118,7 +116,7 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 		countUsual(restarted, keyNumber(1), startTime+20_000+i, 100+i)
 	}
 	for i := range saved.portions {
-		for range 2 { // the second record is older
+		for range 2 { // the duplicate must be ignored
 			if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
 				t.Fatal(err)
 			}
@@ -153,8 +151,8 @@ func TestRestoredCountsKeepTheirTime(t *testing.T) {
 			if m := velocityAt(restarted, keyNumber(1), c.now, 1); m.Count != c.count || r.Ahead != c.ahead {
 				t.Errorf("counts %v and %d records ahead, want %v and %d", m.Count, r.Ahead, c.count, c.ahead)
 			}
-			if isKnown := restarted.payments.find(77, c.now, true).isCounted; isKnown != (c.now >= startTime && c.now < startTime+day) {
-				t.Errorf("the payment is known: %v", isKnown)
+			if isCounted := restarted.payments.find(77, c.now, true).isCounted; isCounted != (c.now >= startTime && c.now < startTime+day) {
+				t.Errorf("got isCounted = %v, want the opposite", isCounted)
 			}
 		})
 	}
@@ -192,7 +190,7 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 	}
 }
 
-// A payment without a transaction id is recognised by its parties, amount and time, also after a
+// A payment without a transaction id is recognised by its parties, amount and time, even after a
 // restart.
 func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	d, saved := NewDynamics(100), &savedPortions{}
@@ -200,17 +198,17 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	hash := mixHashes(9, 7)
 	countOnce(d, keyNumber(1), subjectPayment{now: startTime, amount: 1, hash: withTime(hash, startTime)})
 	saved.save(d, startTime, false)
-	for after, isKnown := range map[int64]bool{1000: true, 50_000: true, 120_000: false} {
-		now := startTime + after
+	for elapsed, isCounted := range map[int64]bool{1000: true, 50_000: true, 120_000: false} {
+		now := startTime + elapsed
 		restarted, _ := saved.restart(t, now, 100)
-		if got := restarted.payments.find(withTime(hash, now), now, false).isCounted; got != isKnown {
-			t.Errorf("after %d ms the payment is known: %v, want %v", after, got, isKnown)
+		if got := restarted.payments.find(withTime(hash, now), now, false).isCounted; got != isCounted {
+			t.Errorf("after %d ms: got isCounted = %v, want %v", elapsed, got, isCounted)
 		}
 	}
 }
 
-// If there is less memory than before, the subjects that were idle longest are left out. If
-// [NewDynamicsFor] gets another number of payments than before, no payments are restored.
+// With less memory than before, the longest idle subjects are dropped. No payments are restored,
+// because the payment table has a different size.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewDynamics(4000), &savedPortions{}
 	d.Track()
@@ -231,7 +229,7 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	}
 }
 
-// Until the saved data is loaded, rules that count payments may see too few. The answer says so.
+// Until the restore is done, answers must warn that the counts may be too low.
 func TestAnswersNoteMissingCountsDuringRestore(t *testing.T) {
 	test := newPayerTest(t, countingRules)
 	restoring := test.c.config.Dynamics.Restore(startTime)
@@ -280,7 +278,6 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// Checks, saving and loading run at the same time.
 func TestChecksSavingAndRestoringRunInParallel(t *testing.T) {
 	d, saved := NewDynamics(64), &savedPortions{}
 	d.Track()
@@ -291,15 +288,15 @@ func TestChecksSavingAndRestoringRunInParallel(t *testing.T) {
 	restarted := NewDynamics(64)
 	restarted.Track()
 	r := restarted.Restore(startTime)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for writer := range 3 {
-		all.Go(func() {
+		wg.Go(func() {
 			for i := range 2000 {
 				countOnce(restarted, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(1000+i), uint64(writer))})
 			}
 		})
 	}
-	all.Go(func() {
+	wg.Go(func() {
 		for range 20 {
 			(&savedPortions{}).save(restarted, startTime, true)
 		}
@@ -309,7 +306,7 @@ func TestChecksSavingAndRestoringRunInParallel(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	all.Wait()
+	wg.Wait()
 	payments := int64(restarted.Lost())
 	for i := range 10 {
 		payments += velocityAt(restarted, keyNumber(i), startTime, 1).Count[5]

@@ -2,7 +2,8 @@ package check
 
 import "slices"
 
-// RuleOff is a rule that the network has turned off until a time. Checks ignore it.
+// RuleOff is a rule that the network has temporarily turned off. Checks skip the rule until the
+// time Until.
 type RuleOff struct {
 	Rule  string
 	Until int64 // Unix milliseconds

@@ -21,7 +21,7 @@ func TestCheckAllocatesNothingWhileARuleIsOff(t *testing.T) {
 		t.Errorf("a check allocates %v times", n)
 	}
 	if len(c.RulesOff()) != 1 {
-		t.Errorf("off are %v", c.RulesOff())
+		t.Errorf("got rules off %v, want one", c.RulesOff())
 	}
 }
 
@@ -34,8 +34,8 @@ func TestTurningARuleOffDoesNotCompileTheSetAgain(t *testing.T) {
 	if v := c.Load(); v.Program != program || len(v.rules.periodAt(v.Time).program.Rules()) != len(program.Rules())-1 {
 		t.Error("the program was compiled again, or still runs the rule")
 	}
-	c.Absorb(Batch{Rules: []RuleSet{{Version: 1, Text: []byte(ruleTexts["cautious"])}}}) // another text
+	c.Absorb(Batch{Rules: []RuleSet{{Version: 1, Text: []byte(ruleTexts["cautious"])}}}) // same version, different text
 	if c.Load().Program.Hash() == program.Hash() {
-		t.Error("another text under the same number was not read")
+		t.Error("a different text with the same version was not compiled")
 	}
 }

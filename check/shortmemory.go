@@ -9,23 +9,24 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// ShortMemory describes a lack of memory: the node forgets the payments of a subject earlier than a
-// rule in force needs them, so the rule sees too few payments.
+// ShortMemory reports that the node evicts payment data sooner than an active rule needs it. That
+// rule then sees too few payments.
 type ShortMemory struct {
 	Needed     time.Duration // how far the rule looks back
-	Remembered time.Duration // about how long a subject is remembered after its last payment
+	Remembered time.Duration // roughly how long an idle subject is remembered
 	OfHabits   bool          // the rule reads usual amounts; otherwise it reads counts
 }
 
-// rememberedAtMost is the time after which a subject is forgotten even if there is enough memory.
-const rememberedAtMost = time.Duration(IdleMillis) * time.Millisecond
+// maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
+const maxRetention = time.Duration(IdleMillis) * time.Millisecond
 
-// fullShare is the percentage of full sets from which on the memory counts as full. A set is a
-// group of slots, and each subject can only be in the slots of one set.
-const fullShare = 20
+// minFullPercent is the percentage of full sets at which a table counts as full. The tables are
+// set-associative, so evictions begin before all sets are full.
+const minFullPercent = 20
 
-// FindShortMemory compares the memory for payments with the rules in force. It returns nil if the memory
-// is large enough. Otherwise answers have a note about it until the next call.
+// FindShortMemory compares how long payments are remembered with how far the active rules look
+// back. It returns nil if the memory is sufficient. Otherwise answers include a warning until the
+// next call.
 func (c *Checker) FindShortMemory() *ShortMemory {
 	d := c.config.Dynamics
 	if d == nil {
@@ -38,7 +39,7 @@ func (c *Checker) FindShortMemory() *ShortMemory {
 		{Needed: longestWindow(wants.Windows), Remembered: d.rememberedCounts(now)},
 		{Needed: habitWindow(wants.Habits), Remembered: d.rememberedHabits(now), OfHabits: true},
 	} {
-		// The memory is exact to an eighth of a window.
+		// Windows are only accurate to one bucket, so allow that much slack.
 		if memory.Remembered < memory.Needed-memory.Needed/bucketsPerWindow && (worst == nil || memory.Remembered < worst.Remembered) {
 			worst = &memory
 		}
@@ -56,12 +57,12 @@ func longestWindow(windows uint8) time.Duration {
 	return 0
 }
 
-// neededForHabits is how long a node should remember the usual amounts of a customer who pays once a month.
-const neededForHabits = 30 * 24 * time.Hour
+// habitRetention is how long a node should remember the usual amounts of a customer who pays once a month.
+const habitRetention = 30 * 24 * time.Hour
 
-func habitWindow(reads bool) time.Duration {
-	if reads {
-		return neededForHabits
+func habitWindow(readsHabits bool) time.Duration {
+	if readsHabits {
+		return habitRetention
 	}
 	return 0
 }
@@ -70,14 +71,14 @@ func (m *ShortMemory) note() *Note {
 	if m == nil {
 		return nil
 	}
-	needed, remembered := roundTime(m.Needed), roundTime(m.Remembered)
+	needed, remembered := formatDuration(m.Needed), formatDuration(m.Remembered)
 	return &Note{Subject: noSubject,
 		Text:   fmt.Sprintf("this node forgets a subject about %s after its last payment, because its memory is full, and a rule looks back %s; so rules may see too few payments", remembered, needed),
 		TextZH: fmt.Sprintf("本节点内存已满，主体在最后一笔交易约 %s 后即被遗忘，而规则需回看 %s：按交易计数的规则可能偏低", remembered, needed)}
 }
 
-// roundTime shows a duration in its largest useful unit, such as 30d, 5h, 12m or 40s.
-func roundTime(d time.Duration) string {
+// formatDuration formats d in its largest useful unit, such as 30d, 5h, 12m or 40s.
+func formatDuration(d time.Duration) string {
 	for _, unit := range []struct {
 		length time.Duration
 		name   string
@@ -89,34 +90,33 @@ func roundTime(d time.Duration) string {
 	return fmt.Sprintf("%ds", d/time.Second)
 }
 
-// String says how long a subject is remembered, and how far a rule looks back.
+// String formats the remembered and the needed duration.
 func (m *ShortMemory) String() string {
-	return fmt.Sprintf("%s instead of %s", roundTime(m.Remembered), roundTime(m.Needed))
+	return fmt.Sprintf("%s instead of %s", formatDuration(m.Remembered), formatDuration(m.Needed))
 }
 
-// rememberedCounts returns how long the counts of a subject are remembered. While many sets have a free
-// slot, nothing is forgotten too early.
+// rememberedCounts returns how long an idle subject's counters are remembered.
 func (d *Dynamics) rememberedCounts(now time.Time) time.Duration {
-	full, sampled := 0, 0
-	for at := uint64(0); at < d.sets; at += max(1, d.sets/reachSets) {
-		used := 0
-		for i := at * slotsPerSet; i < (at+1)*slotsPerSet; i++ {
+	fullSets, sampledSets := 0, 0
+	for setIndex := uint64(0); setIndex < d.sets; setIndex += max(1, d.sets/reachSets) {
+		usedSlots := 0
+		for i := setIndex * slotsPerSet; i < (setIndex+1)*slotsPerSet; i++ {
 			if atomic.LoadUint64(&d.slots[i].hash) != 0 {
-				used++
+				usedSlots++
 			}
 		}
-		if sampled++; used == slotsPerSet {
-			full++
+		if sampledSets++; usedSlots == slotsPerSet {
+			fullSets++
 		}
 	}
-	if full*100 < sampled*fullShare {
-		return rememberedAtMost
+	if fullSets*100 < sampledSets*minFullPercent {
+		return maxRetention
 	}
 	return d.Reach(now)
 }
 
-// rememberedHabits returns how long usual amounts are remembered. In a full set, the subject with the lowest
-// rank is forgotten next.
+// rememberedHabits returns how long an idle subject's usual amounts are remembered. It takes the
+// median age of the entries that are next in line for eviction.
 func (d *Dynamics) rememberedHabits(now time.Time) time.Duration {
 	table := d.habits.current.Load()
 	if table == nil {
@@ -124,21 +124,21 @@ func (d *Dynamics) rememberedHabits(now time.Time) time.Duration {
 	}
 	var ages []int64
 	sampled := 0
-	for at := 0; at < len(table.sets); at += max(1, len(table.sets)/reachSets) {
+	for setIndex := 0; setIndex < len(table.sets); setIndex += max(1, len(table.sets)/reachSets) {
 		sampled++
-		if next, full := table.sets[at].lowest(now.UnixMilli()); full {
-			ages = append(ages, now.UnixMilli()-next.last())
+		if victim, full := table.sets[setIndex].lowest(now.UnixMilli()); full {
+			ages = append(ages, now.UnixMilli()-victim.last())
 		}
 	}
-	if len(table.sets) < d.habits.limit || len(ages)*100 < sampled*fullShare {
-		return rememberedAtMost
+	if len(table.sets) < d.habits.limit || len(ages)*100 < sampled*minFullPercent {
+		return maxRetention
 	}
 	slices.Sort(ages)
 	return time.Duration(ages[len(ages)/2]) * time.Millisecond
 }
 
-// lowest returns the entry with the lowest rank. Full is false if the set has a free place, or an entry that
-// is too old.
+// lowest returns the entry with the lowest rank, which is evicted next. full is false if the set
+// has a free or expired entry.
 func (s *habitSet) lowest(now int64) (e habitEntry, full bool) {
 	for i := range s.hashes {
 		candidate := habitEntry{atomic.LoadUint64(&s.hashes[i]), atomic.LoadUint64(&s.states[i]), 0}
@@ -152,5 +152,5 @@ func (s *habitSet) lowest(now int64) (e habitEntry, full bool) {
 	return e, true
 }
 
-// Dynamics returns what the checker has counted, or nil if it counts nothing.
+// Dynamics returns the checker's payment counters, or nil if it has none.
 func (c *Checker) Dynamics() *Dynamics { return c.config.Dynamics }

@@ -10,12 +10,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// signs counts, for each of the last days, the payments that suggest that somebody else has a payer's card; see
-// [blame.IsSign]. It has two sets of signDays bits: the lower one for the first such payment of a day, and the upper
-// one for the second. In both, the lowest bit is the day (UTC) of the payer's last payment, the next one the day
-// before, and so on.
+// signs records a payer's recent warning signs. A sign is a payment that suggests that the card was
+// stolen; see [blame.IsSign].
 //
-// Further payments of a day are not counted, so that signs fit into a [habitEntry].
+// The value consists of two bitmaps of signDays bits. The lower bitmap records the first sign of
+// each day, and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last
+// payment, bit 1 the day before, and so on. Further signs on the same day are dropped, so that the
+// value fits into a [habitEntry].
 type signs uint32
 
 const (
@@ -24,20 +25,20 @@ const (
 	allSigns   = 1<<(2*signDays) - 1
 )
 
-func dayOf(at int64) int64 { return at / (24 * 60 * 60 * 1000) }
+func unixDay(millis int64) int64 { return millis / (24 * 60 * 60 * 1000) }
 
-// moveTo returns the signs relative to another last payment, which is not earlier.
+// moveTo shifts the bitmaps when the time of the last payment advances from last to next.
 func (s signs) moveTo(last, next int64) signs {
 	if s == 0 {
 		return 0 // most payers have none
 	}
-	days := uint64(max(0, dayOf(next)-dayOf(last)))
+	days := uint64(max(0, unixDay(next)-unixDay(last)))
 	return s<<days&firstSigns | s>>signDays<<days&firstSigns<<signDays
 }
 
-// set adds a sign to the day of a payment, or removes one.
+// set adds or removes a sign on the day of paidAt. last is the time of the payer's last payment.
 func (s signs) set(last, paidAt int64, isSign bool) signs {
-	first := signs(1) << uint64(max(0, dayOf(last)-dayOf(paidAt))) & firstSigns
+	first := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & firstSigns
 	second := first << signDays
 	switch {
 	case isSign && s&first != 0:
@@ -50,9 +51,9 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 	return s &^ first
 }
 
-// setFacts writes the number of signs, as of now, to into.
-func (s signs) setFacts(last, now int64, into *rules.Moves) {
-	into.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
+// setFacts stores the number of signs as of now in facts.
+func (s signs) setFacts(last, now int64, facts *rules.Moves) {
+	facts.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
 
 // setSign adds or removes a sign in a slot that the caller has locked.
@@ -60,9 +61,9 @@ func (sl *slot) setSign(paidAt int64, isSign bool) {
 	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).set(sl.last, paidAt, isSign)))
 }
 
-// ChangeSign records that the outcome of a payment has made it a sign of a stolen card, or that it is no sign any more;
-// see [blame.IsSign]. Call it once for each such change. Only payers have signs, so the call does nothing for other
-// subjects. It also does nothing if checks keep using the payer's slot.
+// ChangeSign adds or removes a sign after the outcome of a payment becomes known; see
+// [blame.IsSign]. Call it once per change. It does nothing if subject is not a payer, or if
+// concurrent checks keep the payer's slot locked.
 func (d *Dynamics) ChangeSign(subject *Subject, paidAt int64, isSign bool) {
 	if !subject.IsPayer() || len(subject.Asked) == 0 {
 		return
@@ -77,13 +78,13 @@ func (d *Dynamics) ChangeSign(subject *Subject, paidAt int64, isSign bool) {
 	d.changed.set(i)
 }
 
-// setSign adds or removes a sign of a payer. The caller has locked the slot. If another subject has the slot, the payer may
-// be in the table of usual amounts.
+// setSign adds or removes a payer's sign. The caller must have locked sl. If sl holds another
+// subject, the payer is looked up in the habit table instead.
 func (d *Dynamics) setSign(sl *slot, hash uint64, paidAt int64, isSign bool) {
 	if atomic.LoadUint64(&sl.hash) == hash {
 		sl.setSign(paidAt, isSign)
 	} else if e, ok := d.habits.find(hash, paidAt); ok {
-		d.habits.current.Load().put(e.withSigns(e.signs().set(e.last(), paidAt, isSign)), replaceKnown)
+		d.habits.current.Load().put(e.withSigns(e.signs().set(e.last(), paidAt, isSign)), replaceExisting)
 	}
 }
 
@@ -100,7 +101,7 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 			continue
 		}
 		for _, r := range p.Rules() {
-			// A limit depends on the kind of payment, and says nothing about the payer.
+			// A limit depends on the type of payment, so it says nothing about the payer.
 			if r.Advice > risk.Observe && r.Advice != risk.Limit && blame.IsAmountRule(r.When) {
 				ids = append(ids, r.ID)
 			}
@@ -109,8 +110,8 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 	return ids
 }
 
-// hasUnusualAmount reports whether a rule about the amount asks to stop the payment. The answer may still be allow,
-// because the payer was identified.
+// hasUnusualAmount reports whether an amount rule advised stopping the payment. The final advice
+// may still be allow, if the payer passed an identity check.
 func (w *work) hasUnusualAmount() bool {
 	for i := range w.verdict.Reasons {
 		if r := &w.verdict.Reasons[i]; r.Rule != "" && r.Advice > risk.Observe && slices.Contains(w.view.rules.amountRules, r.Rule) {

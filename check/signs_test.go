@@ -9,7 +9,8 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// signRules stop unusual amounts, and see the signs of the payer in shadow.
+// signRules stop unusual amounts. A stopped payment is a "sign" that the card may be stolen. The
+// two shadow rules reveal how many signs the payer has.
 const signRules = `
 name: signs
 on_error: {pre: step_up, in: step_up, post: observe}
@@ -20,8 +21,8 @@ rules:
   - {id: signs, phase: in, when: payer.signs_7d >= 2, advice: step_up, mode: shadow, reason: {en: Signs., zh: 多次可疑。}}
 `
 
-// signWorld is a node that checks payments of one customer.
-type signWorld struct {
+// signTest checks the payments of one customer.
+type signTest struct {
 	*testing.T
 	now     int64
 	checker *Checker
@@ -29,8 +30,8 @@ type signWorld struct {
 	query   Query
 }
 
-func newSignWorld(t *testing.T) *signWorld {
-	w := &signWorld{T: t, now: startTime}
+func newSignTest(t *testing.T) *signTest {
+	w := &signTest{T: t, now: startTime}
 	d := newDynamicsWithHabits(4, 1000)
 	w.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(w.now) }, MaxAge: 1000 * time.Hour})
 	w.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
@@ -39,8 +40,8 @@ func newSignWorld(t *testing.T) *signWorld {
 	return w
 }
 
-// pay checks a payment, and returns the number of rules that saw signs before it.
-func (w *signWorld) pay(id string, amount int64, channel string) int {
+// pay checks a payment, and returns the number of signs that the payer had before it, up to two.
+func (w *signTest) pay(id string, amount int64, channel string) int {
 	w.Helper()
 	w.query.Subjects = []Subject{w.payer}
 	w.query.Payment = risk.Payment{TransactionID: id, Amount: amount, Currency: "CNY", Phase: risk.PhaseIn, Channel: channel}
@@ -51,15 +52,15 @@ func (w *signWorld) pay(id string, amount int64, channel string) int {
 	return len(v.Shadow)
 }
 
-func (w *signWorld) expect(signs int, when string) {
+func (w *signTest) expect(want int, when string) {
 	w.Helper()
-	if got := w.pay("", 1, ""); got != signs {
-		w.Errorf("%s, the payer has %d signs, not %d", when, got, signs)
+	if got := w.pay("", 1, ""); got != want {
+		w.Errorf("%s: got %d signs, want %d", when, got, want)
 	}
 }
 
 func TestPaymentStoppedForItsAmountIsASignForAWeek(t *testing.T) {
-	w := newSignWorld(t)
+	w := newSignTest(t)
 	w.expect(0, "before any payment")
 	w.pay("limited", 5000, "qr_static")
 	w.expect(0, "after a payment above the limit of a printed code")
@@ -76,7 +77,7 @@ func TestPaymentStoppedForItsAmountIsASignForAWeek(t *testing.T) {
 
 func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
-		w := newSignWorld(t)
+		w := newSignTest(t)
 		d := w.checker.Dynamics()
 		w.pay("usual", 100, "")
 		w.pay("large", 20_000, "")
@@ -96,14 +97,15 @@ func TestOutcomeAddsAndEndsSigns(t *testing.T) {
 		w.expect(1, "after an old fraud")
 		payee := Subject{Kind: w.payer.Kind, Role: risk.RolePayee, Asked: w.payer.Asked}
 		d.ChangeSign(&payee, w.now, true)
-		w.expect(1, "after a fraud of somebody who paid him")
+		w.expect(1, "after a fraud in which the customer was the payee")
 	}
 }
 
-// A thief's payment is stopped. On the same day the holder of the card is stopped too, and he is identified.
+// A thief's payment is stopped. On the same day the cardholder is stopped too, but passes an
+// identity check. The thief's sign must remain.
 func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
 	for _, isInSlot := range []bool{true, false} {
-		w := newSignWorld(t)
+		w := newSignTest(t)
 		d := w.checker.Dynamics()
 		w.pay("usual", 100, "")
 		w.pay("thief", 20_000, "")
@@ -122,9 +124,9 @@ func TestClearedPaymentLeavesTheOtherSignOfItsDay(t *testing.T) {
 	}
 }
 
-// If a payment is checked again and now passes, because the payer was identified, it is no sign any more. That holds after
-// midnight, too.
-func TestClearedPaymentIsNoSign(t *testing.T) {
+// A payment that passes on a repeated check is no longer a sign, even if midnight has passed in
+// between.
+func TestClearedPaymentIsNotASign(t *testing.T) {
 	k, d := newPhoneKey(1), newDynamicsWithHabits(4, 1000)
 	payment := subjectPayment{now: startTime - 1000, amount: 20_000, currency: encodeCurrency("CNY"), hash: 1 << 40, hasID: true, hasUnusualAmount: true}
 	count := func(isUsual bool) int64 {
@@ -134,20 +136,20 @@ func TestClearedPaymentIsNoSign(t *testing.T) {
 		return velocityAt(d, k, payment.now, 1).Signs
 	}
 	if signs := count(false); signs != 1 {
-		t.Errorf("a stopped payment is %d signs", signs)
+		t.Errorf("stopped payment: got %d signs, want 1", signs)
 	}
 	payment.now = startTime + 1000
 	if signs := count(true); signs != 0 {
-		t.Errorf("a cleared payment is %d signs", signs)
+		t.Errorf("cleared payment: got %d signs, want 0", signs)
 	}
 	if signs := count(false); signs != 1 {
-		t.Errorf("a payment that is stopped again is %d signs", signs)
+		t.Errorf("payment stopped again: got %d signs, want 1", signs)
 	}
 }
 
 func TestSignsSurviveRestart(t *testing.T) {
-	d, kept, now := newDynamicsWithHabits(4, 1000), &savedPortions{}, startTime
-	const payers = 20 // most of them have lost their slot
+	d, saved, now := newDynamicsWithHabits(4, 1000), &savedPortions{}, startTime
+	const payers = 20 // more than there are slots
 	for day := range int64(3) {
 		now += dayMillis
 		for i := range payers {
@@ -156,19 +158,19 @@ func TestSignsSurviveRestart(t *testing.T) {
 				d.countPayment(hashKey(newPhoneKey(i)), &subjectPayment{now: now, amount: 90_000, currency: encodeCurrency("CNY"), hasUnusualAmount: true})
 			}
 		}
-		kept.save(d, now, false)
+		saved.save(d, now, false)
 	}
-	after := newDynamicsWithHabits(4, 1000)
-	r := after.Restore(now)
-	for i := len(kept.portions) - 1; i >= 0; i-- {
-		if err := r.Add(kept.portions[i], kept.savedAt[i]); err != nil {
+	restarted := newDynamicsWithHabits(4, 1000)
+	r := restarted.Restore(now)
+	for i := len(saved.portions) - 1; i >= 0; i-- {
+		if err := r.Add(saved.portions[i], saved.savedAt[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for i := range payers {
 		want := int64(3 - i%2*3)
-		for name, one := range map[string]*Dynamics{"before": d, "after": after} {
-			if m := velocityAt(one, newPhoneKey(i), now, 1000); m.Signs != want || m.Payments != 3 || m.Mean != 1000 {
+		for name, dynamics := range map[string]*Dynamics{"before": d, "after": restarted} {
+			if m := velocityAt(dynamics, newPhoneKey(i), now, 1000); m.Signs != want || m.Payments != 3 || m.Mean != 1000 {
 				t.Errorf("payer %d %s the restart: %d signs instead of %d, %d payments with the mean %d", i, name, m.Signs, want, m.Payments, m.Mean)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const hardRules = `
+const denyListedRules = `
 name: hard
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
@@ -15,11 +15,11 @@ rules:
   - {id: mule, phase: in, when: "4 in payee.codes && !payee.victim", advice: deny, reason: {en: A mule., zh: 赃款。}}
 `
 
-// listWithReporters returns an edit that adds listings of one subject by several authorities. Each has its own
-// code and role.
-func listWithReporters(k Key, listings ...risk.Standing) func(map[Key][]risk.Standing) {
+// listWithReporters returns an edit that lists k once per template, each time with a different
+// reporter. The templates supply the code, the role and the advice.
+func listWithReporters(k Key, templates ...risk.Standing) func(map[Key][]risk.Standing) {
 	return func(byKey map[Key][]risk.Standing) {
-		for i, s := range listings {
+		for i, s := range templates {
 			listing := authorityListing(k, uint64(i+1))
 			listing.Listing.Reporter, listing.Listing.Item.Code, listing.Body.Part = risk.ID{byte(i + 1)}, s.Listing.Item.Code, s.Body.Part
 			if s.Body.Action != 0 {
@@ -37,10 +37,10 @@ func newListing(code uint16, part risk.Part, advice risk.Advice) risk.Standing {
 func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 	victimListing := newListing(1004, risk.PartVictim, risk.Deny)
 	for name, c := range map[string]struct {
-		listings []risk.Standing
-		advice   risk.Advice
-		victim   bool
-		isMember bool
+		listings   []risk.Standing
+		wantAdvice risk.Advice
+		wantVictim bool
+		wantMember bool
 	}{
 		"a victim on one list":                         {[]risk.Standing{victimListing}, risk.StepUp, true, false},
 		"a victim on three lists":                      {[]risk.Standing{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
@@ -54,19 +54,19 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		source, k := newTestSource(), Key{risk.KindCard, risk.Token{7}}
 		checker := newChecker(t, source, 0, Config{Members: 1000, MaxAge: time.Hour})
 		batch := source.write(listWithReporters(k, c.listings...), []Key{k}, nil)
-		batch.Rules = []RuleSet{{1, []byte(hardRules)}}
+		batch.Rules = []RuleSet{{1, []byte(denyListedRules)}}
 		checker.Absorb(batch)
 		q := queryFor(k)
 		q.Payment.Phase = risk.PhaseIn
-		if v := mustCheck(t, checker, q); v.Advice != c.advice {
-			t.Errorf("%s: %s, want %s, because of %+v", name, v.Advice, c.advice, v.Reasons)
+		if v := mustCheck(t, checker, q); v.Advice != c.wantAdvice {
+			t.Errorf("%s: %s, want %s, because of %+v", name, v.Advice, c.wantAdvice, v.Reasons)
 		}
-		if got := q.Facts().ByRole[risk.RolePayee].Victim; got != c.victim {
-			t.Errorf("%s: payee.victim is %t", name, got)
+		if got := q.Facts().ByRole[risk.RolePayee].Victim; got != c.wantVictim {
+			t.Errorf("%s: got payee.victim = %t, want the opposite", name, got)
 		}
 		for _, attempt := range []string{"first", "second"} {
-			if got := mustMember(t, checker, queryFor(k)); got != c.isMember {
-				t.Errorf("%s: asked for the %s time, a member of the set: %t", name, attempt, got)
+			if got := mustMember(t, checker, queryFor(k)); got != c.wantMember {
+				t.Errorf("%s, %s lookup: got member = %t, want the opposite", name, attempt, got)
 			}
 		}
 	}

@@ -9,29 +9,30 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// noRules takes the place of the program if there is no rule set. It is used to find words that are
-// not documented.
+// noRules is an empty program. It is used to detect unknown words when there is no rule set.
 var noRules = &rules.Program{}
 
-// addUnknownWords adds a reason for each word of the payment that is not documented, in no rule,
-// and not known to this institution. A word is the value of a field with documented values, such as
-// the channel of a payment. If a rule might match with a documented word instead, the reason has
-// the advice for errors. Otherwise it has no advice, because an institution with its own words must
-// not be stopped.
+// addUnknownWords adds a reason for each unknown word in the payment. A word is the value of an
+// enumerated field, such as the channel. It is unknown unless it is documented, used by a rule, or
+// declared by the institution.
+//
+// If a rule might have matched with a documented word instead, the reason carries the on_error
+// advice. Otherwise the reason is only a warning, so that an institution's custom words do not stop
+// payments.
 func (w *work) addUnknownWords(program *rules.Program) {
-	d := &w.decision
-	w.dropKnownWords(d)
-	matchingRule, advice := program.Missed(&w.facts, d), w.errorAdvice()
+	decision := &w.decision
+	w.dropKnownWords(decision)
+	matchingRule, advice := program.Missed(&w.facts, decision), w.errorAdvice()
 	w.missedRule = matchingRule
-	if braked := w.period.replacements; braked != nil {
-		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], d.Unknown...)
-		if r, onError := braked.Missed(&w.facts, &w.brakedDecision), braked.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
+	if replacements := w.period.replacements; replacements != nil {
+		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
+		if r, onError := replacements.Missed(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
 			matchingRule, advice = r, onError
 		}
 		clear(w.brakedDecision.Unknown)
 	}
-	for _, u := range d.Unknown {
-		reason := unknownWordReason(u)
+	for _, unknown := range decision.Unknown {
+		reason := unknownWordReason(unknown)
 		if matchingRule != nil {
 			reason.Advice = advice
 			reason.Text += fmt.Sprintf("; rule %q may apply to this payment", matchingRule.ID)
@@ -39,30 +40,31 @@ func (w *work) addUnknownWords(program *rules.Program) {
 		}
 		w.addReason(reason)
 		if !w.wasAnswered {
-			w.checker.config.Noted(u.Field)
+			w.checker.config.Noted(unknown.Field)
 		}
 	}
-	clear(d.Unknown) // the words would keep the caller's query in memory
+	clear(decision.Unknown) // release the strings of the caller's query
 }
 
-// dropKnownWords removes the words that this institution knows. While rules are braked, the words of the
-// former set count as known too, because payments with these words passed before.
-func (w *work) dropKnownWords(d *rules.Decision) {
-	known, former := w.checker.config.Known, w.view.rules.formerProgram
-	d.Unknown = slices.DeleteFunc(d.Unknown, func(u rules.Unknown) bool {
-		return known != nil && known(u.Field, u.Word) || w.period.replacements != nil && former.Knows(u)
+// dropKnownWords removes the words that the institution has declared. While [Checker.Brake] reverts
+// rules to the former set, it also removes the words that the former set uses, because they used to
+// be accepted.
+func (w *work) dropKnownWords(decision *rules.Decision) {
+	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
+	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.Unknown) bool {
+		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.period.replacements != nil && former.Knows(unknown)
 	})
 }
 
-func unknownWordReason(u rules.Unknown) risk.Reason {
+func unknownWordReason(unknown rules.Unknown) risk.Reason {
 	words := risk.Channels
-	if u.Field == "payment.scene" {
+	if unknown.Field == "payment.scene" {
 		words = risk.Scenes
 	}
 	documented := strings.Join(words.Words(), ", ")
-	_, key, _ := strings.Cut(u.Field, ".")
+	_, key, _ := strings.Cut(unknown.Field, ".")
 	return risk.Reason{Rule: risk.ReasonInput, Advice: risk.Allow, Subject: noSubject,
 		Text: fmt.Sprintf("%s: %.64q is neither documented nor used by a rule; use one of %s, or add it to words.%s in node.yaml",
-			u.Field, u.Word, documented, key),
-		TextZH: fmt.Sprintf("%s：%.64q 既未列入文档，也未被任何规则使用；请使用 %s，或在 node.yaml 的 words.%s 中声明", u.Field, u.Word, documented, key)}
+			unknown.Field, unknown.Word, documented, key),
+		TextZH: fmt.Sprintf("%s：%.64q 既未列入文档，也未被任何规则使用；请使用 %s，或在 node.yaml 的 words.%s 中声明", unknown.Field, unknown.Word, documented, key)}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wordRules has a rule about a word. Here, a word is the value of a field with documented values,
-// such as the channel of a payment.
+// wordRules includes a rule that tests a word, meaning the value of an enumerated field such as the
+// channel.
 const wordRules = `
 name: words
 on_error: {pre: deny, in: limit, post: observe}
@@ -26,13 +26,12 @@ rules:
     reason: {en: At night., zh: 夜间交易。}
 `
 
-// The answer names each unknown word. If a rule might match with a documented word in its place,
-// the answer has the advice for errors, which is limit here.
+// The answer mentions each unknown word. If a rule might have matched with a documented word
+// instead, the on_error advice applies, which is limit here.
 func TestUnknownWordGetsAReasonInTheAnswer(t *testing.T) {
 	var notedFields []string
-	// own reports whether this institution has declared the word.
-	isOwnWord := func(field, word string) bool { return field == "payment.channel" && word == "counter" }
-	c := newChecker(t, newTestSource(), 0, Config{Known: isOwnWord, Noted: func(field string) { notedFields = append(notedFields, field) }})
+	isDeclared := func(field, word string) bool { return field == "payment.channel" && word == "counter" }
+	c := newChecker(t, newTestSource(), 0, Config{Known: isDeclared, Noted: func(field string) { notedFields = append(notedFields, field) }})
 	check := func(channel, scene string, amount int64) *risk.Verdict {
 		notedFields = nil
 		q := queryFor(keysFrom(0, 1)...)
@@ -68,8 +67,8 @@ func TestUnknownWordGetsAReasonInTheAnswer(t *testing.T) {
 	}
 }
 
-// If a payment has no time, rules use the present time. In phase post, the payment is over and may
-// be older, so no rule about the hour matches.
+// If a payment has no time, rules use the current time. In phase post the payment may be much
+// older, so rules about the hour do not match.
 func TestPaymentWithoutATimeIsCheckedWithThePresentTime(t *testing.T) {
 	night := time.Date(2026, 3, 1, 3, 30, 0, 0, time.FixedZone("", 8*3600))
 	c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return night }})

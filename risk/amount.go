@@ -7,9 +7,9 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// Decimals returns the number of decimals of a currency's amounts, such as 2 for the yuan and 0 for
-// the yen. Known is false if the text is no currency, or if ISO 4217 defines no decimals for it, as
-// for gold.
+// Decimals returns the number of decimal places of a currency, such as 2 for the yuan and 0 for the
+// yen. The second result is false if the currency is unknown, or if ISO 4217 defines no decimal
+// places for it, as with gold.
 func Decimals(currency string) (n int, known bool) {
 	code, ok := Currencies.Named(currency)
 	if !ok {

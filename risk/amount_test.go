@@ -28,7 +28,7 @@ func TestParseAmountUsesTheDecimalsOfTheCurrency(t *testing.T) {
 	} {
 		got, err := ParseAmount(c.text, c.currency)
 		if got != c.want || (err == nil) != (c.wantError == "") || err != nil && (!strings.Contains(err.Error(), c.wantError) || len(err.Error()) > 200) {
-			t.Errorf("%.40s %s: %d, %v; want %d, %s", c.text, c.currency, got, err, c.want, c.wantError)
+			t.Errorf("ParseAmount(%.40q, %s) = %d, %v; want %d, %s", c.text, c.currency, got, err, c.want, c.wantError)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestParseAmountReadsFormattedAmounts(t *testing.T) {
 			text = text[:len(text)-decimals] + "." + text[len(text)-decimals:]
 		}
 		if got, err := ParseAmount(text, currency); err != nil || got != want {
-			t.Fatalf("%s %s: %d, %v", text, currency, got, err)
+			t.Fatalf("ParseAmount(%s, %s) = %d, %v; want the formatted amount", text, currency, got, err)
 		}
 	})
 }

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// BenchmarkListings also shows the allocations, because every node decodes and applies each
-// listing.
+// BenchmarkListings reports allocations too, because every node decodes and applies every listing.
 func BenchmarkListings(b *testing.B) {
 	for _, n := range []int{1, 100} {
 		b.Run(fmt.Sprintf("decode-%d", n), func(b *testing.B) {

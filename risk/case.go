@@ -5,41 +5,43 @@ import (
 	"slices"
 )
 
-// One report can name several identifiers: a merchant's number, its credit code, and the ID number
-// and the phone of the person behind it. Together they are one case. Each identifier has a listing
-// of its own under its own token, so a check finds it like any other listing. A change to one
-// listing of a case usually changes all its listings; see law_casechanges.go.
+// A listing is an entry in the shared blacklist. One report can contain several identifiers, such
+// as a merchant's number and its owner's phone. Each identifier gets a separate listing, so a
+// payment check finds it like any other. Together these listings form a case. A change to one
+// listing usually applies to the whole case; see law_casechanges.go.
 
-// CaseMember is one identifier of a case. Its token is in the body of its listing.
+// CaseMember is one listing of a case. The hashed identifier (the token) is not stored here, but in
+// the listing's body.
 type CaseMember struct {
 	Listing ListingID
 	Kind    Kind
 }
 
-// Case connects a listing with the other listings of its case. In the listing's record, the case
-// comes after the counters in [Taken]. If there is a case, these counters are written even if all
-// are zero. The layout of the case is:
+// Case links a listing to the other listings of its case.
+//
+// In the listing's record, the case follows the [Taken] counters, which are then written even if
+// they are all zero. The layout is:
 //
 //	u8 flags; flag 1 is Beside
-//	with flag 2, Says:                           u64 leaf | u16 item
-//	with flag 4, the listing's cause:            u64 leaf | u16 item
-//	u8 number of members, and for each member:   u64 leaf | u16 item | u8 kind
+//	with flag 2, Says: u64 leaf | u16 item
+//	with flag 4, the listing's cause: u64 leaf | u16 item
+//	u8 number of members, and for each member: u64 leaf | u16 item | u8 kind
 //	with flag 8, the listing's [Dispute]
 //	with flag 16, the listing's [VersionHistory]: u64 leaf | u8 count
 //
-// If the listing has no case, cause, dispute or version history, all of this is missing, and the
+// If the listing has no case, cause, dispute or version history, this section is omitted, and the
 // record is the same as under protocol 2.
 type Case struct {
-	// Members are all listings of the case, including this one. It is empty if the listing has no
+	// Members holds all listings of the case, including this listing. It is empty if there is no
 	// case.
 	Members []CaseMember
-	// Says is the id of a later report that has revised the case without naming this identifier.
-	// The listing then keeps its own token, but gets all other fields from the body of that report.
-	// Says is zero if there is no such report.
+	// Says is the id of a later report that revised the case but omitted this listing's identifier.
+	// The listing keeps its token and takes all other fields from the body of the later report.
+	// Says is zero if there was no such report.
 	Says ItemID
 	// Beside is set if the reporter already had a current listing with the same [ListingKey] when
-	// this one was made. For example, two merchants of one person are two cases, and one can end
-	// without the other. The index then has the second listing of this person under a key of its own; see
+	// this listing was created. For example, two merchants with the same owner are two cases, so
+	// the owner is listed twice. The second listing is indexed under a separate key; see
 	// [ListingKey.Beside].
 	Beside bool
 }
@@ -49,13 +51,13 @@ const (
 	caseSays
 	caseCause
 	caseDispute
-	casePast
+	caseHistory
 	firstUnknownCaseFlag
 )
 
 // appendTo appends a case, a cause, a dispute and a version history. The receiver is nil if the
 // listing has no case.
-func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, past VersionHistory) []byte {
+func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, history VersionHistory) []byte {
 	flags := uint8(0)
 	if c == nil {
 		c = &Case{}
@@ -72,8 +74,8 @@ func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, past Version
 	if *dispute != (Dispute{}) {
 		flags |= caseDispute
 	}
-	if past != (VersionHistory{}) {
-		flags |= casePast
+	if history != (VersionHistory{}) {
+		flags |= caseHistory
 	}
 	if dst = append(dst, flags); flags&caseSays != 0 {
 		dst = c.Says.AppendTo(dst)
@@ -88,16 +90,16 @@ func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, past Version
 	if flags&caseDispute != 0 {
 		dst = dispute.appendTo(dst)
 	}
-	if flags&casePast != 0 {
-		dst = append(putU64(dst, past.Leaf), past.Count)
+	if flags&caseHistory != 0 {
+		dst = append(putU64(dst, history.Leaf), history.Count)
 	}
 	return dst
 }
 
 // readCase reads the fields that [Case.appendTo] writes.
-func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, past VersionHistory) {
+func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history VersionHistory) {
 	if len(r.rest) == 0 {
-		return nil, cause, dispute, past
+		return nil, cause, dispute, history
 	}
 	c, flags := Case{}, r.u8()
 	c.Beside = flags&caseBeside != 0
@@ -111,7 +113,7 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, past Vers
 	isEmpty := n == 0 && (flags == 0 || flags&caseSays != 0)
 	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCase || isEmpty || flags&caseSays != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
 		r.fail("has a case of %d members with flags %d, which this protocol does not know", n, flags)
-		return nil, cause, dispute, past
+		return nil, cause, dispute, history
 	}
 	if n > 0 {
 		c.Members = make([]CaseMember, n)
@@ -122,17 +124,17 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, past Vers
 	if flags&caseDispute != 0 {
 		dispute = readDispute(r)
 	}
-	if flags&casePast != 0 {
-		if past = (VersionHistory{Leaf: r.u64(), Count: r.u8()}); past == (VersionHistory{}) {
-			r.fail("has an empty past")
+	if flags&caseHistory != 0 {
+		if history = (VersionHistory{Leaf: r.u64(), Count: r.u8()}); history == (VersionHistory{}) {
+			r.fail("has an empty version history")
 		}
 	}
 	if n == 0 && !c.Beside {
-		return nil, cause, dispute, past
+		return nil, cause, dispute, history
 	}
 	result = new(Case) // allocated only here, because most listings have no case
 	*result = c
-	return result, cause, dispute, past
+	return result, cause, dispute, history
 }
 
 // members returns the listings of the case, or only this listing if it has no case.
@@ -143,8 +145,8 @@ func (l *Listing) members() []CaseMember {
 	return l.Case.Members
 }
 
-// Speaker returns [Case.Says], the item whose body replaces the content of the listing's own. It is
-// zero if the listing's own body applies.
+// Speaker returns [Case.Says], the item whose body overrides the listing's body. It returns zero if
+// there is no override.
 func (l *Listing) Speaker() ItemID {
 	if l.Case == nil {
 		return ItemID{}
@@ -152,12 +154,11 @@ func (l *Listing) Speaker() ItemID {
 	return l.Case.Says
 }
 
-// setMembers puts the listing in a case with these members. Without members, it takes the listing
-// out of its case. Either way, the listing's own body applies again, because [Case.Says] becomes
-// zero.
+// setMembers sets the members of the listing's case. With fewer than two members, the listing
+// leaves its case. It always resets [Case.Says], so the listing's own body applies again.
 func (l *Listing) setMembers(members []CaseMember) {
 	if len(members) == 1 {
-		members = nil // a single listing is no case
+		members = nil // a case needs at least two listings
 	}
 	beside := l.Case != nil && l.Case.Beside
 	if l.Case = nil; len(members) > 0 || beside {
@@ -165,7 +166,7 @@ func (l *Listing) setMembers(members []CaseMember) {
 	}
 }
 
-// copyShared copies the fields that all listings of a case share from another listing.
+// copyShared copies from source the fields that all listings of a case share.
 func (l *Listing) copyShared(source *Listing) {
 	l.State, l.ChangedAt, l.EndedAt, l.Revisions = source.State, source.ChangedAt, source.EndedAt, source.Revisions
 	l.Item.Expiry, l.Item.SourceDate = source.Item.Expiry, source.Item.SourceDate
@@ -174,10 +175,11 @@ func (l *Listing) copyShared(source *Listing) {
 	l.DelayFrom = cmp.Or(l.DelayFrom, source.DelayFrom)
 }
 
-// For returns the content of this body for another identifier of the case. Target is the body of
-// that identifier's listing, and provides the token. If target is about a name, the advice is
-// step_up at most, because many people have the same name. If b is about a name and target is not,
-// the result has the category and the advice (Action) of target.
+// For returns a copy of b adapted to another listing of the same case. The token is taken from
+// target, which is the body of that listing.
+//
+// If target lists a person's name, the advice is capped at step_up, because many people share a
+// name. If only b lists a name, Category and Action are taken from target too.
 func (b *ListingBody) For(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch

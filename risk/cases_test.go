@@ -8,16 +8,16 @@ import (
 	"pgregory.net/rapid"
 )
 
-// newNetworkWithCases returns a network of protocol 3, the first protocol with cases. A case is a
-// report that names several identifiers, such as a merchant and its phone.
+// newNetworkWithCases returns a network at protocol 3, which introduced cases. A case is the group
+// of listings from one report with several identifiers, such as a merchant and its phone.
 func newNetworkWithCases(t rapid.TB) *testNetwork {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
 	return network
 }
 
-// newCaseReports returns the reports of one case, with one identifier for each kind. It calls
-// change for each of them.
+// newCaseReports returns the reports of one case, one for each kind of identifier. If change is not
+// nil, it is applied to each report.
 func newCaseReports(network *testNetwork, change func(*report), kinds ...Kind) []report {
 	var reports []report
 	for i, kind := range kinds {
@@ -48,7 +48,7 @@ func (network *testNetwork) currentListings(kind Kind, subject uint64) (list []*
 	return list
 }
 
-func statusesOf(res Result) (list []Status) {
+func outcomeStatuses(res Result) (list []Status) {
 	for _, o := range res.Outcomes {
 		list = append(list, o.Status)
 	}
@@ -58,7 +58,7 @@ func statusesOf(res Result) (list []Status) {
 func TestCaseCountsAsOneReport(t *testing.T) {
 	network := newNetworkWithCases(t)
 	res := network.publish(acquirer, 1, newCaseReports(network, nil, KindMerchant, KindCompany, KindPerson, KindPhone)...)
-	if got := statusesOf(res); !slices.Equal(got, []Status{Created, Created, Created, Created}) {
+	if got := outcomeStatuses(res); !slices.Equal(got, []Status{Created, Created, Created, Created}) {
 		t.Fatalf("got %v", got)
 	}
 	reputation := func() Reputation {
@@ -69,11 +69,11 @@ func TestCaseCountsAsOneReport(t *testing.T) {
 		return r
 	}
 	if r := reputation(); r.Reported != 1 || r.Errors != 0 {
-		t.Errorf("four identifiers count as %+v", r)
+		t.Errorf("got reputation %+v, want 1 report and no errors", r)
 	}
 	second := network.publish(acquirer, 1, newCaseReports(network, func(r *report) { r.item.Expiry, r.item.SourceDate = foundingTime+30*day, foundingTime-day }, KindPhone, KindMerchant, KindPerson, KindCompany)...)
-	if got := statusesOf(second); slices.Contains(got, Created) {
-		t.Errorf("the same case with its identifiers in another order: %v", got)
+	if got := outcomeStatuses(second); slices.Contains(got, Created) {
+		t.Errorf("same identifiers in another order: got %v, want no new listing", got)
 	}
 	phone := network.currentListings(KindPhone, 1)[0]
 	if out := network.lift(hub, phone.ID, LiftError); out.Status != Lifted {
@@ -81,15 +81,15 @@ func TestCaseCountsAsOneReport(t *testing.T) {
 	}
 	for _, l := range network.state.listings() {
 		if l.State != LiftedError {
-			t.Errorf("the %s is %s", l.Item.Kind, l.State)
+			t.Errorf("%s listing: got state %s, want lifted_error", l.Item.Kind, l.State)
 		}
 	}
 	if r := reputation(); r.Reported != 1 || r.Errors != 1 {
-		t.Errorf("one error counts as %+v", r)
+		t.Errorf("got reputation %+v, want 1 report and 1 error", r)
 	}
 }
 
-// If a case is reported again with one identifier more or less, there is still one case.
+// Reporting a case again with an identifier added or removed does not create a second case.
 func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 	sameDay := func(r *report) { r.item.SourceDate = foundingTime - 2*day }
 	nextDay := func(r *report) { r.item.SourceDate = foundingTime - day }
@@ -102,8 +102,8 @@ func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 		{"an additional identifier", []Kind{KindMerchant, KindPhone}, []Kind{KindMerchant, KindPerson, KindPhone}, sameDay, []Kind{KindMerchant, KindPerson, KindPhone}},
 		{"an additional identifier in front", []Kind{KindPerson, KindPhone}, []Kind{KindMerchant, KindPerson, KindPhone}, sameDay, []Kind{KindMerchant, KindPerson, KindPhone}},
 		{"an additional identifier that had its own listing", []Kind{KindPhone}, []Kind{KindMerchant, KindPhone}, sameDay, []Kind{KindMerchant, KindPhone}},
-		{"one identifier less, with a later date", []Kind{KindMerchant, KindPerson, KindPhone}, []Kind{KindMerchant, KindPhone}, nextDay, []Kind{KindMerchant, KindPhone}},
-		{"one identifier less, with the same date", []Kind{KindMerchant, KindPerson, KindPhone}, []Kind{KindMerchant, KindPhone}, sameDay, []Kind{KindMerchant, KindPerson, KindPhone}},
+		{"one identifier fewer, with a later date", []Kind{KindMerchant, KindPerson, KindPhone}, []Kind{KindMerchant, KindPhone}, nextDay, []Kind{KindMerchant, KindPhone}},
+		{"one identifier fewer, with the same date", []Kind{KindMerchant, KindPerson, KindPhone}, []Kind{KindMerchant, KindPhone}, sameDay, []Kind{KindMerchant, KindPerson, KindPhone}},
 		{"only one identifier", []Kind{KindMerchant, KindPerson}, []Kind{KindPerson}, nextDay, []Kind{KindMerchant, KindPerson}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 				}
 				switch list := network.currentListings(kind, 1); {
 				case len(list) > 1:
-					t.Errorf("%d listings about one %s", len(list), kind)
+					t.Errorf("got %d listings of the same %s, want 1", len(list), kind)
 				case len(list) == 1:
 					currentKinds = append(currentKinds, kind)
 					if len(list[0].members()) != len(c.currentKinds) {
@@ -132,14 +132,14 @@ func TestReportWithMoreOrFewerIdentifiersChangesTheCase(t *testing.T) {
 				t.Errorf("%v are listed, want %v", currentKinds, c.currentKinds)
 			}
 			if r, _ := LoadReputation(network.state, acquirer.id); r.Reported != 1 {
-				t.Errorf("the case counts %d times for its reporter", r.Reported)
+				t.Errorf("got %d reports in the reputation, want 1", r.Reported)
 			}
 		})
 	}
 }
 
-// Two merchants of one person are two cases. If one of them is lifted, the person stays listed
-// because of the other.
+// Two merchants with the same owner are two cases. If one case is lifted, the owner stays listed
+// through the other case.
 func TestCasesWithASharedIdentifierEndSeparately(t *testing.T) {
 	network := newNetworkWithCases(t)
 	merchant := func(n uint64) []report {
@@ -148,39 +148,38 @@ func TestCasesWithASharedIdentifierEndSeparately(t *testing.T) {
 		return []report{shop, owner}
 	}
 	network.publish(acquirer, 1, merchant(1)...)
-	if got := statusesOf(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedBeside}) {
+	if got := outcomeStatuses(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedBeside}) {
 		t.Fatalf("got %v", got)
 	}
 	for n := range uint64(2) {
-		if got := statusesOf(network.publish(acquirer, 1, merchant(n+1)...)); !slices.Equal(got, []Status{Unchanged, Unchanged}) {
-			t.Errorf("the case reported again: %v", got)
+		if got := outcomeStatuses(network.publish(acquirer, 1, merchant(n+1)...)); !slices.Equal(got, []Status{Unchanged, Unchanged}) {
+			t.Errorf("repeated report: got %v, want unchanged", got)
 		}
 	}
 	network.lift(acquirer, network.currentListings(KindMerchant, 1)[0].ID, LiftWithdrawn)
-	if left := network.currentListings(KindPerson, 1); len(left) != 1 || len(network.currentListings(KindMerchant, 2)) != 1 || len(network.currentListings(KindMerchant, 1)) != 0 {
-		t.Errorf("%d listings of the person are left", len(left))
+	if remaining := network.currentListings(KindPerson, 1); len(remaining) != 1 || len(network.currentListings(KindMerchant, 2)) != 1 || len(network.currentListings(KindMerchant, 1)) != 0 {
+		t.Errorf("%d listings of the person are left", len(remaining))
 	}
 }
 
-// If very many merchants have the phone of one agency, a check of this phone still reads few
-// listings.
+// Even if many merchants share an agency's phone, a check of that phone reads few listings.
 func TestSubjectOfManyCasesHasFewListings(t *testing.T) {
 	network := newNetworkWithCases(t)
-	shop := func(n uint64) []report {
+	merchantReports := func(n uint64) []report {
 		merchant, phone := reportOn(KindMerchant, n, foundingTime), reportOn(KindPhone, 1, foundingTime)
 		phone.item.Op = ItemAlso
 		return []report{merchant, phone}
 	}
 	for round, want := range []Status{Created, Unchanged} {
 		for n := range uint64(MaxBeside + 5) {
-			got := statusesOf(network.publish(acquirer, 1, shop(n)...))
+			got := outcomeStatuses(network.publish(acquirer, 1, merchantReports(n)...))
 			if shared := n > MaxBeside; got[0] != want || shared != (got[1] == Shared) {
 				t.Errorf("round %d, merchant %d: %v", round, n, got)
 			}
 		}
 	}
 	if n := len(network.currentListings(KindPhone, 1)); n != MaxBeside+1 {
-		t.Errorf("%d listings of the phone", n)
+		t.Errorf("got %d listings of the phone, want MaxBeside+1", n)
 	}
 	if last := network.currentListings(KindMerchant, MaxBeside+3); len(last) != 1 || last[0].Case != nil {
 		t.Errorf("the last merchant: %+v", last)
@@ -244,7 +243,7 @@ func TestCaseIsRefusedAsAWhole(t *testing.T) {
 		}
 	}
 	if n := len(network.state.listings()); n != 0 {
-		t.Errorf("%d listings were made", n)
+		t.Errorf("got %d listings, want 0", n)
 	}
 }
 
@@ -262,8 +261,8 @@ func TestOlderProtocolsRefuseCases(t *testing.T) {
 	}
 }
 
-// After any sequence of commands, the listings of a case have the same state and the same end, and
-// the content of each can be read.
+// After any sequence of commands, all listings of a case have the same state and expiry, and their
+// content is readable.
 func TestListingsOfACaseStayConsistent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := runRandomHistory(rt)
@@ -282,8 +281,8 @@ func TestListingsOfACaseStayConsistent(t *testing.T) {
 					rt.Fatalf("listings of one case differ:\n%+v\n%+v", l, other)
 				}
 			}
-			if contentItem := l.Speaker(); contentItem != (ItemID{}) && !slices.ContainsFunc(l.Case.Members, func(m CaseMember) bool { return network.listing(m.Listing).Rev == contentItem }) {
-				rt.Fatalf("listing %s has the content of item %s, which belongs to no listing of its case", l.ID, contentItem)
+			if overrideID := l.Speaker(); overrideID != (ItemID{}) && !slices.ContainsFunc(l.Case.Members, func(m CaseMember) bool { return network.listing(m.Listing).Rev == overrideID }) {
+				rt.Fatalf("listing %s has the content of item %s, which belongs to no listing of its case", l.ID, overrideID)
 			}
 			if body, err := (&step{State: network.state}).effectiveBody(l); err != nil || body.Erased() {
 				rt.Fatalf("listing %s has no content: %v", l.ID, err)
@@ -291,16 +290,16 @@ func TestListingsOfACaseStayConsistent(t *testing.T) {
 			if l.StateAt(network.now).Terminal() || len(l.Case.Members) == 0 || l.Case.Members[0].Listing != l.ID {
 				continue
 			}
-			if other, duplicate := currentCases[network.identifiers(l)]; duplicate {
+			if other, duplicate := currentCases[network.caseKey(l)]; duplicate {
 				rt.Fatalf("cases %s and %s have the same identifiers", l.ID, other)
 			}
-			currentCases[network.identifiers(l)] = l.ID
+			currentCases[network.caseKey(l)] = l.ID
 		}
 	})
 }
 
-// identifiers returns a text that is equal for cases with the same identifiers and source.
-func (network *testNetwork) identifiers(l *Listing) string {
+// caseKey returns a string that is equal for cases with the same identifiers and source.
+func (network *testNetwork) caseKey(l *Listing) string {
 	var keys []string
 	for _, m := range l.Case.Members {
 		other := network.listing(m.Listing)

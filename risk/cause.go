@@ -1,15 +1,15 @@
 package risk
 
-// Whoever lifts, suspends or resumes listings, or ends protections, states the reason in a text.
-// This text is the cause of the change. Up to protocol 2 it was not kept. From protocol 3 on, the
-// network keeps one cause for each command: the body of the first accepted item that states a
-// reason. All listings that the command changes refer to this cause. The text can be destroyed.
+// A command that lifts, suspends or resumes listings, or ends protections, includes a free-text
+// reason. That text is called the cause. The network stores one cause per command, taken from the
+// first accepted item that has a reason. All listings changed by the command refer to that cause.
 
-// firstProtocolWithCauses is the first protocol that keeps causes.
+// firstProtocolWithCauses is the first protocol that stores causes.
 const firstProtocolWithCauses = 3
 
-// Cause is the record of a text that states such a reason, or of a sealed text of a complaint. It
-// is kept at least as long as the listings that refer to it, unless [Erase] destroys it.
+// Cause is the record that tracks a stored reason. It is also used for the encrypted texts of
+// complaints. A cause is kept at least as long as the listings that refer to it, unless [Erase]
+// destroys it.
 //
 //	key C u64 leaf u16 item | commitment 32 | i64 until
 type Cause struct {
@@ -32,8 +32,8 @@ func ReadCause(key, value []byte) (*Cause, error) {
 	return c, readRecord(value, c.read)
 }
 
-// applyWithCause applies an item whose body states a reason. When apply changes a listing, it must
-// call [step.keepCauseUntil].
+// applyWithCause calls apply for an item whose body contains a reason. If apply changes a listing,
+// apply must call [step.keepCauseUntil].
 func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item, Body) (Outcome, error)) (Outcome, error) {
 	if s.net.Protocol < firstProtocolWithCauses {
 		return apply(item, body)
@@ -47,9 +47,10 @@ func (s *step) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item
 	return out, err
 }
 
-// keepCauseUntil keeps the command's cause at least until the given time, and returns its id. It
-// returns zero if the change has no cause, for example if a complaint ends a listing. Call it only
-// when the item can no longer be refused, because the first accepted item provides the cause.
+// keepCauseUntil retains the command's cause at least until the given time, and returns the cause's
+// id. It returns zero if the change has no cause, for example if a complaint ends a listing. Call
+// it only once the item is certain to be accepted, because the first accepted item provides the
+// cause.
 func (s *step) keepCauseUntil(until int64) ItemID {
 	if !s.statesCause {
 		return ItemID{}
@@ -58,7 +59,6 @@ func (s *step) keepCauseUntil(until int64) ItemID {
 	return s.cause.ID
 }
 
-// saveCause saves the command's cause, if it has one.
 func (s *step) saveCause() error {
 	c := &s.cause
 	if c.Until == 0 {
@@ -71,20 +71,20 @@ func (s *step) saveCause() error {
 	return s.KeepBody(c.ID, body)
 }
 
-// extendCauseRetention keeps the text of a listing's cause as long as the listing, whose expiry may
-// have changed.
+// extendCauseRetention ensures that a listing's cause is kept as long as the listing. It is needed
+// after the listing's expiry changes.
 func (s *step) extendCauseRetention(l *Listing) error {
-	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // the command's own cause is saved at its end
+	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // saveCause will save this one
 		return nil
 	}
 	c := &Cause{ID: l.Cause}
 	raw, err := s.load(c.key(), c.read)
-	due := c.Until
-	if err != nil || raw == nil || due >= l.purgeAt() {
+	oldUntil := c.Until
+	if err != nil || raw == nil || oldUntil >= l.purgeAt() {
 		return err
 	}
 	c.Until = l.purgeAt()
-	return s.Put(Change{Key: c.key(), Old: raw, New: c.appendTo(nil), OldDue: due, NewDue: c.Until})
+	return s.Put(Change{Key: c.key(), Old: raw, New: c.appendTo(nil), OldDue: oldUntil, NewDue: c.Until})
 }
 
 // sweepCauses removes expired causes and destroys their texts.

@@ -2,14 +2,14 @@ package risk
 
 import "testing"
 
-// addReason returns the item and its body, which states the reason.
+// addReason returns item with a body that contains reason.
 func addReason(item Item, reason string) (Item, Body) {
 	body := bodyOf([]byte(reason))
 	item.Commitment = body.Commit()
 	return item, body
 }
 
-// lastLeaf returns the index of the newest leaf.
+// lastLeaf returns the index of the newest ledger entry.
 func (network *testNetwork) lastLeaf() uint64 { return uint64(len(network.log) - 1) }
 
 func (network *testNetwork) causeText(l *Listing) string {
@@ -47,7 +47,7 @@ func TestReasonOfACommandIsKept(t *testing.T) {
 	}
 	changeListings(ItemLift, "acquitted", firstID, secondID)
 	if network.state.count(TableCauses) != 3 {
-		t.Errorf("3 commands gave reasons, and %d texts are kept", network.state.count(TableCauses))
+		t.Errorf("got %d stored reasons, want 3", network.state.count(TableCauses))
 	}
 	network.now = network.listing(firstID).Item.Expiry + RetentionMillis
 	for range 3 {
@@ -65,6 +65,6 @@ func TestOlderProtocolsKeepNoReason(t *testing.T) {
 	id := ListingID{Leaf: network.lastLeaf()}
 	network.lift(acquirer, id, LiftWithdrawn)
 	if l := network.listing(id); l.Cause != (ItemID{}) || network.state.count(TableCauses) != 0 {
-		t.Errorf("the cause %s is kept", l.Cause)
+		t.Errorf("got cause %s, want none", l.Cause)
 	}
 }

@@ -13,8 +13,8 @@ func (a Advice) Chinese() string {
 	return advicesInChinese[a]
 }
 
-// Chinese returns the text of String in Chinese. Each answer about a listed subject has such a
-// text, so Chinese allocates no memory for anything else.
+// Chinese is like String, but in Chinese. It avoids temporary allocations, because it runs for
+// every check that finds a listed subject.
 func (w *Weight) Chinese() string {
 	text := strconv.AppendInt(make([]byte, 0, 256), int64(w.Origins), 10)
 	text = append(text, " 个独立来源"...)
@@ -33,8 +33,7 @@ func (w *Weight) Chinese() string {
 	return string(append(text, "）"...))
 }
 
-// An [Exit] explains how a listed person can appeal. These texts apply to listings whose reporter
-// has not written its own.
+// The default appeal instructions, used if the reporter of a listing provides none.
 var (
 	defaultExit = Exit{
 		How:    "Ask for the report to be looked at again, and say what is wrong with it.",
@@ -49,10 +48,10 @@ var (
 	}
 )
 
-// DefaultExit returns the texts about appeals for reporters that have not written their own.
+// DefaultExit returns the appeal instructions that apply if a reporter provides none.
 func DefaultExit() Exit { return defaultExit }
 
-// Chinese translates the texts of [DefaultExit]. A text that the reporter has written stays as it is.
+// Chinese translates the texts of [DefaultExit]. Texts written by the reporter are left unchanged.
 func (e Exit) Chinese() Exit {
 	if e.How == defaultExit.How {
 		e.How = defaultExitInChinese.How

@@ -2,21 +2,23 @@ package risk
 
 import "time"
 
-// A cleared listing is one whose words were destroyed. The words of a listing are the content of
-// its body, except the token. From protocol 6 on, if a listing is lifted as an error or ended by a
-// complaint, its words are destroyed at once, and its token after [TokenDays]. Some remains are
-// kept, so that the network can recognise an import that repeats the mistake: a hash of token,
-// reporter and source (the mark), four bytes of the hash of the reference, and the day of the last
-// fraud. In the listing's record, the remains replace the commitment to its body:
+// From protocol 6 on, a listing is cleared if it is lifted as an error or ended by a complaint.
+// Clearing has two phases. The listing's text, meaning everything in its body but the hashed
+// identifier (the token), is destroyed at once. The token is destroyed after [TokenDays].
+//
+// Three values remain, so that the network can recognise an import that repeats the mistake. The
+// first is the mark, a hash of token, reporter and source. The others are four bytes of the hash of
+// the reporter's reference, and the day of the last fraud. In the listing's record, these remains
+// replace the commitment to the body:
 //
 //	mark 16 | reference 4 | u16 day | u8 phase | zeros 9
 //
-// The outcome in the ledger has the first three fields too, because a replay may lack the body from
-// which they are computed.
+// The remains are also written to the command's outcome in the ledger, because a replay may lack
+// the body needed to compute them.
 //
-// An [Undo] also destroys the words. But its reporter may send the same report again, so the
-// remains are not needed, and after [TokenDays] the whole record is removed. If the undo calls the
-// report an abuse, the record stays.
+// An [Undo] destroys the text too. But the reporter may send an undone report again, so no remains
+// are needed, and the whole record is removed after [TokenDays]. If the undo flags the report as
+// abuse, the record stays.
 const (
 	// TokenDays is the time, in days, after which the token of a listing that was lifted as an
 	// error is destroyed. Until then, the listing can still be looked up.
@@ -24,31 +26,31 @@ const (
 
 	remainsBytes = 16 + 4 + 2 // mark, reference and day
 
-	phaseToken = 1 // the body has the token and no words
-	phaseMark  = 2 // the body has the mark in place of the token
+	phaseToken = 1 // the body contains only the token
+	phaseMark  = 2 // the body contains only the mark
 )
 
 const tokenMillis = TokenDays * int64(24*time.Hour/time.Millisecond)
 
-// markOf returns the hash that remains of a token; see [Mark].
-func markOf(token Token, reporter ID, origin Origin) Token {
+// computeMark returns the hash that replaces a destroyed token; see [Mark].
+func computeMark(token Token, reporter ID, origin Origin) Token {
 	if origin.Kind == OriginOwn {
-		origin.Ref = ID{} // the same mark for all own lists of the reporter
+		origin.Ref = ID{} // one mark for all of the reporter's internal lists
 	}
 	sum := hashUnder(domainCleared, token[:], reporter[:], []byte{uint8(origin.Kind)}, origin.Ref[:])
 	return Token(sum[:16])
 }
 
-// remains returns the remains of a listing with this body.
+// remains computes the values that are kept when the listing is cleared.
 func (l *Listing) remains(body *ListingBody) (remains [remainsBytes]byte) {
-	mark := markOf(body.Token, l.Reporter, l.Item.Origin)
+	mark := computeMark(body.Token, l.Reporter, l.Item.Origin)
 	copy(remains[:], mark[:])
-	copy(remains[16:], referenceSum(body.Reference))
+	copy(remains[16:], referenceHash(body.Reference))
 	copy(remains[20:], putU16(nil, fraudDay(body)))
 	return remains
 }
 
-func referenceSum(reference string) []byte {
+func referenceHash(reference string) []byte {
 	if reference == "" {
 		return make([]byte, 4)
 	}
@@ -60,8 +62,8 @@ func fraudDay(body *ListingBody) uint16 {
 	return uint16(max(0, min(max(body.OccurredFrom, body.OccurredTo)/dayMillis, 1<<16-1)))
 }
 
-// clearedPhase returns phaseToken or phaseMark. It returns zero for a listing that still has its
-// words. The commitment of such a listing is a hash, whose last nine bytes are not all zero.
+// clearedPhase returns phaseToken or phaseMark, or zero if the listing is not cleared. The
+// commitment of an uncleared listing is a real hash, so its last nine bytes are not all zero.
 func (l *Listing) clearedPhase() uint8 {
 	c := &l.Item.Commitment
 	if [9]byte(c[remainsBytes+1:]) != [9]byte{} {
@@ -70,15 +72,14 @@ func (l *Listing) clearedPhase() uint8 {
 	return c[remainsBytes]
 }
 
-// lacksEvidenceOf reports whether a report has evidence that this cleared listing did not have:
-// another reference, or a later day of fraud.
+// lacksEvidenceOf reports whether body contains evidence that the cleared listing l lacked. New
+// evidence is a different reference or a later day of fraud.
 func (l *Listing) lacksEvidenceOf(body *ListingBody) bool {
 	c := &l.Item.Commitment
-	return body.Reference != "" && string(referenceSum(body.Reference)) != string(c[16:20]) || fraudDay(body) > uint16(c[20])<<8|uint16(c[21])
+	return body.Reference != "" && string(referenceHash(body.Reference)) != string(c[16:20]) || fraudDay(body) > uint16(c[20])<<8|uint16(c[21])
 }
 
-// bareBody returns the body of a cleared listing. It has no words, but a token or the mark in place
-// of the token.
+// bareBody returns the body of a cleared listing, which contains only the token or the mark.
 func bareBody(token Token, epoch Epoch) Body {
 	body := ListingBody{Token: token, Epoch: epoch, Part: PartSuspect, Action: Allow, Purposes: AllPurposes}
 	data, err := body.Encode()
@@ -88,8 +89,8 @@ func bareBody(token Token, epoch Epoch) Body {
 	return Body{Data: data}
 }
 
-// HoldsBody reports whether a body belongs to the listing: it must match the commitment or, if the
-// words were destroyed, the remains.
+// HoldsBody reports whether b is the listing's body. It verifies b against the commitment, or
+// against the remains if the listing is cleared.
 func (l *Listing) HoldsBody(b *Body) bool {
 	phase := l.clearedPhase()
 	if phase == 0 {
@@ -101,15 +102,15 @@ func (l *Listing) HoldsBody(b *Body) bool {
 	}
 	mark := content.Token
 	if phase == phaseToken {
-		mark = markOf(content.Token, l.Reporter, l.Item.Origin)
+		mark = computeMark(content.Token, l.Reporter, l.Item.Origin)
 	}
 	bare := bareBody(content.Token, content.Epoch)
 	return string(mark[:]) == string(l.Item.Commitment[:16]) && string(bare.Data) == string(b.Data) && b.Salt == [16]byte{}
 }
 
-// destroyCaseWords destroys the words of an ended listing and of the other listings of its case. It
-// returns the remains of all of them for the outcome.
-func (s *step) destroyCaseWords(id ListingID) (allRemains string, err error) {
+// destroyCaseText destroys the text of an ended listing and of the other listings of its case. It
+// returns their concatenated remains, which go into the outcome.
+func (s *step) destroyCaseText(id ListingID) (allRemains string, err error) {
 	l, _, err := s.loadTarget(id)
 	if err != nil {
 		return "", err
@@ -119,7 +120,7 @@ func (s *step) destroyCaseWords(id ListingID) (allRemains string, err error) {
 		if err != nil {
 			return "", err
 		}
-		remains, err := s.destroyWords(member, raw, i)
+		remains, err := s.destroyText(member, raw, i)
 		if err != nil {
 			return "", err
 		}
@@ -128,9 +129,9 @@ func (s *step) destroyCaseWords(id ListingID) (allRemains string, err error) {
 	return allRemains, nil
 }
 
-// destroyWords destroys the words of one listing, and returns its remains. Position is the place of
-// these remains in the outcome; a replay reads them there.
-func (s *step) destroyWords(l *Listing, raw []byte, position int) (remains [remainsBytes]byte, err error) {
+// destroyText destroys the text of one listing and returns its remains. A replay that lacks the
+// body copies the remains from the recorded outcome, where position is their index.
+func (s *step) destroyText(l *Listing, raw []byte, position int) (remains [remainsBytes]byte, err error) {
 	body, err := s.Body(l.Rev)
 	if err != nil {
 		return remains, err
@@ -169,9 +170,9 @@ func (s *step) destroyToken(l *Listing, raw []byte) error {
 	return s.replaceBodyWithBare(l, raw, commitment, &bare, mark)
 }
 
-// replaceBodyWithBare replaces the body of a listing, or removes it if body is nil. The new body
-// gets an id that no item of a command can have, so that nobody mistakes the body for signed
-// content.
+// replaceBodyWithBare replaces the body of a listing, or removes it if body is nil. The new body is
+// stored under an item number of at least MaxItems. No command has such an item, so the body cannot
+// be mistaken for signed content.
 func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
 	if err := s.unlink(l); err != nil {
 		return err
@@ -179,7 +180,7 @@ func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body
 	if err := s.DropBody(l.Rev); err != nil {
 		return err
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	l.Rev, l.Item.Commitment = ItemID{Leaf: s.leaf, Item: MaxItems + s.bareBodies}, commitment
 	s.bareBodies++
 	if body != nil {
@@ -187,14 +188,15 @@ func (s *step) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body
 			return err
 		}
 	}
-	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: due, NewDue: l.purgeAt()}); err != nil || body == nil {
+	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()}); err != nil || body == nil {
 		return err
 	}
 	return s.Link(l.indexKey(token), l.ID)
 }
 
-// refuseRepeatedMistake refuses a report that repeats a mistake of its author, if only the mark of the
-// earlier listing remains. See [step.refuseRepeated].
+// refuseRepeatedMistake refuses a report if its author was wrong about the same subject before and
+// the earlier token has been destroyed. It finds the earlier listing by its mark. See
+// [step.refuseRepeated].
 func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) error {
 	if s.net.Protocol < firstProtocolWithComplaints {
 		return nil
@@ -209,7 +211,7 @@ func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) erro
 	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link counts as no error
 		return nil
 	}
-	key.Token = markOf(key.Token, key.Reporter, item.Origin)
+	key.Token = computeMark(key.Token, key.Reporter, item.Origin)
 	id, linked, err := s.Find(key)
 	if err != nil || !linked {
 		return err
@@ -298,7 +300,7 @@ func (s *step) eraseListing(id ListingID) (Outcome, error) {
 	}
 	remains := ""
 	if l.clearedPhase() == 0 {
-		if remains, err = s.destroyCaseWords(id); err != nil {
+		if remains, err = s.destroyCaseText(id); err != nil {
 			return Outcome{}, err
 		}
 	}

@@ -21,7 +21,7 @@ func TestTokenOfAWrongListingIsDestroyed(t *testing.T) {
 	r.body.Note = "seen at the counter"
 	network.publish(acquirer, 1, r)
 	if got := resultOf(liftAsError(network, acquirer, id, r)); got != "erased" {
-		t.Fatalf("the lift is %s", got)
+		t.Fatalf("lift: got %s, want erased", got)
 	}
 	if body := network.storedBody(id); body.Token != r.body.Token || body.Note != "" || body.Tier != 0 {
 		t.Errorf("after the lift, the stored body is %+v", body)
@@ -34,7 +34,7 @@ func TestTokenOfAWrongListingIsDestroyed(t *testing.T) {
 	}
 	noChange := func(*report) {}
 	if got := publishAgain(noChange); got != "cleared" {
-		t.Errorf("the next import is %s", got)
+		t.Errorf("next import: got %s, want cleared", got)
 	}
 	network.now += 31 * day
 	network.publish(wallet, 1, reportOn(KindPhone, 9, network.now)) // any command removes expired records
@@ -42,14 +42,14 @@ func TestTokenOfAWrongListingIsDestroyed(t *testing.T) {
 		t.Errorf("after a month the token is still there")
 	}
 	if got := publishAgain(noChange); got != "cleared" {
-		t.Errorf("an import after a month is %s", got)
+		t.Errorf("import after a month: got %s, want cleared", got)
 	}
 	network.now += 300 * day
 	if got := publishAgain(noChange); got != "cleared" {
-		t.Errorf("an import after a year is %s", got)
+		t.Errorf("import after a year: got %s, want cleared", got)
 	}
 	if got := publishAgain(func(r *report) { r.body.OccurredTo = network.now }); got != "created" {
-		t.Errorf("a report about a new fraud is %s", got)
+		t.Errorf("report of a new fraud: got %s, want created", got)
 	}
 	for leaf, h := range network.log {
 		if strings.Contains(string(h.leaf.Encode()), string(r.body.Token[:])) {
@@ -72,26 +72,26 @@ func TestHubCanEraseListingsAndComplaints(t *testing.T) {
 		return results
 	}
 	if got := erase(&Erase{Listings: []ListingID{id}, Complaints: []ID{idNamed("one")}}); got[0] != "refused bad_field" || got[1] != "noted accepted" {
-		t.Errorf("erasing a current listing and a complaint gives %q", got)
+		t.Errorf("erasing a current listing and a complaint: got %q", got)
 	}
-	for body, kept := range network.state.bodies {
-		if string(kept.Data) == "sealed" {
-			t.Errorf("body %s still has the text of the complaint", body)
+	for bodyID, body := range network.state.bodies {
+		if string(body.Data) == "sealed" {
+			t.Errorf("body %s still has the text of the complaint", bodyID)
 		}
 	}
 	network.now += 301 * day
 	if got := erase(&Erase{Listings: []ListingID{id}}); got[0] != "erased accepted" || network.storedBody(id).Token == r.body.Token {
-		t.Errorf("erasing an expired listing gives %q", got)
+		t.Errorf("erasing an expired listing: got %q, want erased", got)
 	}
 	if got := erase(&Erase{Listings: []ListingID{id}}); got[0] != "refused nothing_to_do" {
-		t.Errorf("erasing the listing twice gives %q", got)
+		t.Errorf("erasing the listing twice: got %q, want nothing_to_do", got)
 	}
 }
 
 func TestTextsOfAComplaintAreDestroyedAfter30Days(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	words := network.complaint("one").Steps[0].Words
+	textID := network.complaint("one").Steps[0].Words
 	network.now += 5 * day
 	network.answerComplaint(wallet, "one", Cancel)
 	for _, c := range []struct {
@@ -100,8 +100,8 @@ func TestTextsOfAComplaintAreDestroyedAfter30Days(t *testing.T) {
 	}{{29, true}, {2, false}} {
 		network.now += c.days * day
 		network.publish(wallet, 1, reportOn(KindPhone, 9, network.now))
-		if _, kept := network.state.bodies[words]; kept != c.kept {
-			t.Errorf("%d days later the texts are kept: %t", c.days, kept)
+		if _, kept := network.state.bodies[textID]; kept != c.kept {
+			t.Errorf("after %d more days: got text stored = %t, want the opposite", c.days, kept)
 		}
 	}
 }

@@ -5,17 +5,16 @@ import (
 	"time"
 )
 
-// DayCommitment is the hash of a text with the totals of an institution's payments of one day, and a
-// random part. To close a day, the institution publishes this hash. So it cannot change the totals
-// later without being noticed, but does not publish them. The hub and the auditors receive the text
-// sealed.
+// DayCommitment is the salted hash of an institution's payment totals for one day. The institution
+// closes the day by publishing this hash. The totals stay private, but a later change to them can
+// be detected. The hub and the auditors receive the totals encrypted.
 type DayCommitment struct {
 	Day     uint32 // such as 20261203
 	Version uint16 // 1 at first, and higher for each correction
 	Hash    Hash
 }
 
-// CloseDays closes days of its author's payments; see [DayCommitment].
+// CloseDays publishes its author's commitments for one or more days; see [DayCommitment].
 //
 //	u16 n { u32 day | u16 version | hash 32 }
 type CloseDays struct{ Days []DayCommitment }
@@ -24,18 +23,20 @@ const (
 	dayCommitmentBytes = 4 + 2 + 32
 	// MaxDaysAtOnce is the number of days that one command can close: a leap year.
 	MaxDaysAtOnce = 366
-	// MaxDayAgeDays is the age, in days, up to which a day can be closed or corrected.
+	// MaxDayAgeDays is the maximum age of a day that can still be closed or corrected.
 	MaxDayAgeDays = 800
 )
 
 const (
-	// FirstProtocolWithWalletNames is the protocol from which on the totals of a day name foreign
-	// wallets. The hash of such a day is of another text, which older programs cannot verify.
+	// FirstProtocolWithWalletNames is the first protocol in which a day's totals include the names
+	// of foreign wallets. That changes the hashed text, so older programs cannot verify the hash.
 	FirstProtocolWithWalletNames = 8
-	// FirstProtocolWithEarlierTotals is the protocol from which on the hub can close EarlierTotalsDay.
+	// FirstProtocolWithEarlierTotals is the first protocol in which the hub can close
+	// EarlierTotalsDay.
 	FirstProtocolWithEarlierTotals = 8
-	// EarlierTotalsDay is no real day. The hub closes it with the totals of all payments from before
-	// the first closed day. Older protocols refuse it, like each day before 2001.
+	// EarlierTotalsDay is a dummy day that holds the totals of all payments made before the first
+	// closed day. Only the hub can close it. Older protocols refuse it, as they refuse every day
+	// before 2001.
 	EarlierTotalsDay = 19991231
 	// EarlierTotalsDate is EarlierTotalsDay as a date.
 	EarlierTotalsDate = "1999-12-31"
@@ -59,8 +60,8 @@ func (p *CloseDays) read(r *reader) {
 	}
 }
 
-// ClosedDay is the newest [DayCommitment] of an institution for one day. It has nothing to do with
-// [ClosedDays], the periods in which no deadline runs.
+// ClosedDay is an institution's newest [DayCommitment] for one day. It is unrelated to
+// [ClosedDays], which lists holidays.
 //
 //	key M reporter 16 | u32 day | u16 version | hash 32 | i64 at
 type ClosedDay struct {
@@ -94,8 +95,8 @@ func LoadClosedDay(st State, reporter ID, day uint32) (*ClosedDay, error) {
 	return d, nil
 }
 
-// CommitDay returns the hash for a [DayCommitment]. The text must have a random part, because the
-// totals could be guessed otherwise.
+// CommitDay returns the hash for a [DayCommitment]. The text must include a random salt, or the
+// totals could be guessed.
 func CommitDay(text []byte) Hash { return hashUnder(domainClosedDay, text) }
 
 // DayNumber converts a date such as 2026-12-03 to the number 20261203. It returns zero if the text
@@ -111,8 +112,8 @@ func DayNumber(date string) uint32 {
 // start returns the first millisecond of the day in UTC. It returns false if there is no such day.
 func (d *DayCommitment) start() (int64, bool) {
 	year, month, day := int(d.Day/10_000), time.Month(d.Day/100%100), int(d.Day%100)
-	at := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
-	return at.UnixMilli(), year > 2000 && year < 3000 && at.Month() == month && at.Day() == day
+	midnight := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+	return midnight.UnixMilli(), year > 2000 && year < 3000 && midnight.Month() == month && midnight.Day() == day
 }
 
 // apply saves all days, or none if one of them is refused.
@@ -120,7 +121,7 @@ func (p *CloseDays) apply(s *step) error {
 	if len(p.Days) == 0 {
 		return refuse(NothingToDo, "days", "the command names no day")
 	}
-	closed, previous := make([]*ClosedDay, len(p.Days)), make([][]byte, len(p.Days))
+	records, previous := make([]*ClosedDay, len(p.Days)), make([][]byte, len(p.Days))
 	for i := range p.Days {
 		d := &p.Days[i]
 		if i > 0 && d.Day <= p.Days[i-1].Day {
@@ -129,18 +130,18 @@ func (p *CloseDays) apply(s *step) error {
 		if err := d.validate(s); err != nil {
 			return err
 		}
-		closed[i] = &ClosedDay{Reporter: s.cmd.Author, DayCommitment: DayCommitment{Day: d.Day}}
+		records[i] = &ClosedDay{Reporter: s.cmd.Author, DayCommitment: DayCommitment{Day: d.Day}}
 		var err error
-		if previous[i], err = s.load(closed[i].key(), closed[i].read); err != nil {
+		if previous[i], err = s.load(records[i].key(), records[i].read); err != nil {
 			return err
 		}
-		if previous[i] != nil && d.Version <= closed[i].Version {
-			return refuse(AlreadyExists, "days", "%d is closed already, with version %d; a correction needs a higher version", d.Day, closed[i].Version)
+		if previous[i] != nil && d.Version <= records[i].Version {
+			return refuse(AlreadyExists, "days", "%d is closed already, with version %d; a correction needs a higher version", d.Day, records[i].Version)
 		}
-		closed[i].DayCommitment, closed[i].At = *d, s.now
+		records[i].DayCommitment, records[i].At = *d, s.now
 	}
-	for i := range closed {
-		if err := s.save(previous[i], closed[i]); err != nil {
+	for i := range records {
+		if err := s.save(previous[i], records[i]); err != nil {
 			return err
 		}
 	}
@@ -148,12 +149,12 @@ func (p *CloseDays) apply(s *step) error {
 }
 
 func (d *DayCommitment) validate(s *step) error {
-	start, isDay := d.start()
+	start, isValidDate := d.start()
 	isEarlierTotals := d.Day == EarlierTotalsDay && s.net.Protocol >= FirstProtocolWithEarlierTotals
 	switch {
 	case isEarlierTotals && !s.isHub():
 		return refuse(NotPermitted, "days", "only the hub enters the totals from before the first closed day")
-	case !isEarlierTotals && !isDay:
+	case !isEarlierTotals && !isValidDate:
 		return refuse(BadField, "days", "%d is not a date; write it as 20261203", d.Day)
 	case !isEarlierTotals && (start > s.now+dayMillis || start < s.now-MaxDayAgeDays*dayMillis):
 		return refuse(BadField, "days", "%d is in the future, or more than %d days old", d.Day, MaxDayAgeDays)

@@ -33,7 +33,7 @@ func TestCorrectionOfAClosedDayNeedsAHigherVersion(t *testing.T) {
 			got = res.Refusal.Kind
 		}
 		if got != c.want {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
 	closed, err := LoadClosedDay(network.state, acquirer.id, dayNumber(-7))
@@ -47,8 +47,8 @@ func TestCorrectionOfAClosedDayNeedsAHigherVersion(t *testing.T) {
 	}
 }
 
-// Nodes of protocol 7 refuse the day of the earlier totals as a date that does not exist. Newer nodes
-// must do the same until the protocol is raised.
+// Protocol 7 nodes refuse EarlierTotalsDay as an invalid date. Newer nodes must do the same until
+// the protocol is raised.
 func TestOnlyTheHubEntersEarlierTotalsFromProtocol8On(t *testing.T) {
 	for _, c := range []struct {
 		name     string
@@ -71,7 +71,7 @@ func TestOnlyTheHubEntersEarlierTotalsFromProtocol8On(t *testing.T) {
 			got = res.Refusal.Kind
 		}
 		if got != c.want {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
 	if DayNumber(EarlierTotalsDate) != EarlierTotalsDay {

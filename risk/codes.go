@@ -2,8 +2,8 @@ package risk
 
 import "slices"
 
-// CodeName names a code of the Payment & Clearing Association of China (PCAC, 中国支付清算协会). The names
-// are only for people. Replicated data does not depend on them.
+// CodeName is a code of the Payment & Clearing Association of China (PCAC, 中国支付清算协会) with its
+// names. The names are only for display; replicated data does not depend on them.
 type CodeName struct {
 	Code    uint16
 	English string
@@ -15,11 +15,12 @@ type CodeName struct {
 // [PersonRiskTypes].
 func RiskTypes() []CodeName { return slices.Clone(riskTypes) }
 
-// HandlingResults returns the PCAC's results of handling a risk (处理结果), such as an ended contract.
+// HandlingResults returns the PCAC's codes for measures taken against a risk (处理结果), such as
+// terminating a contract.
 func HandlingResults() []CodeName { return slices.Clone(handlingResults) }
 
-// RiskTypeOf finds the name of a risk code, of merchants or persons. It returns false if the code
-// has no name. Listings can also have codes without a name.
+// RiskTypeOf looks up a merchant or person risk code. It returns false if the code has no name.
+// Such a code is still valid in a listing.
 func RiskTypeOf(code uint16) (CodeName, bool) {
 	types := riskTypes
 	if code > PersonCodeOffset {
@@ -36,11 +37,11 @@ func RiskTypeOf(code uint16) (CodeName, bool) {
 // type (反洗钱法: 对依法报告可疑交易的信息保密).
 func IsSecretRisk(code uint32) bool { return code == 29 || code == 41 }
 
-// ChannelName names one of the PCAC's source channels (信息来源渠道): the sort of organisation from which
-// the information about a risk comes.
+// ChannelName is one of the PCAC's source channels (信息来源渠道). A channel is the kind of organisation
+// that supplied the information about a risk.
 type ChannelName struct{ Code, English, Chinese string }
 
-// SourceChannels returns the source channels that a report may name.
+// SourceChannels returns the source channels that a report may specify.
 func SourceChannels() []ChannelName { return slices.Clone(sourceChannels) }
 
 var riskTypes = []CodeName{

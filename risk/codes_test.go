@@ -12,17 +12,17 @@ import (
 func TestRiskTypeOfFindsEachCode(t *testing.T) {
 	for _, want := range risk.RiskTypes() {
 		if got, ok := risk.RiskTypeOf(want.Code); !ok || got != want {
-			t.Errorf("%d is %v, %t; want %v", want.Code, got, ok, want)
+			t.Errorf("RiskTypeOf(%d) = %v, %t; want %v", want.Code, got, ok, want)
 		}
 	}
 	for _, code := range []uint16{0, 16, 48, 98, 999} {
 		if got, ok := risk.RiskTypeOf(code); ok {
-			t.Errorf("%d has the name %v", code, got)
+			t.Errorf("RiskTypeOf(%d) = %v, want no name", code, got)
 		}
 	}
 }
 
-func TestPageOfCodesIsUpToDate(t *testing.T) {
+func TestCodesPageIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Codes
 
@@ -35,7 +35,7 @@ Source: the association's code tables, in a third party's copy. The English name
 商户风险类型. The ` + "`code`" + ` of a listing and of a rule, as in ` + "`list import --code 12`" + ` and ` + "`12 in payee.codes`" + `. A listing may have another code, up to ` + fmt.Sprint(risk.MaxCode) + `: it has no name here.
 
 `)
-	codeTable(page, risk.RiskTypes())
+	writeCodeTable(page, risk.RiskTypes())
 	page.WriteString(`
 ## Risk types of persons
 
@@ -44,9 +44,9 @@ Source: the association's code tables, in a third party's copy. The English name
 If the name of a type ends with "(victim)", its listings have the role ` + "`victim`" + `. Payments of a victim are answered with ` + "`step_up`" + ` at most, and rules find the listing by ` + "`payer.victim`" + ` and not in ` + "`payer.codes`" + `. Other reports about the same person are not weakened by this; see [how reports count together](sharing.md#together).
 
 `)
-	codeTable(page, risk.PersonRiskTypes())
+	writeCodeTable(page, risk.PersonRiskTypes())
 	page.WriteString("\n## Handling results\n\n处理结果. What the reporter itself did about the subject: `list import --handling 4`.\n\n")
-	codeTable(page, risk.HandlingResults())
+	writeCodeTable(page, risk.HandlingResults())
 	page.WriteString("\n## Source channels\n\n信息来源渠道. Who made the risk known: `list import --channel GA`.\n\n| code | English | Chinese |\n|---|---|---|\n")
 	for _, c := range risk.SourceChannels() {
 		fmt.Fprintf(page, "| %s | %s | %s |\n", c.Code, c.English, c.Chinese)
@@ -54,7 +54,7 @@ If the name of a type ends with "(victim)", its listings have the role ` + "`vic
 	docs.Check(t, "../docs/codes.md", page.String())
 }
 
-func codeTable(page *strings.Builder, codes []risk.CodeName) {
+func writeCodeTable(page *strings.Builder, codes []risk.CodeName) {
 	page.WriteString("| code | English | Chinese |\n|---|---|---|\n")
 	for _, c := range codes {
 		fmt.Fprintf(page, "| %02d | %s | %s |\n", c.Code, c.English, c.Chinese)

@@ -30,9 +30,9 @@ const (
 	KindAdvance           CommandKind = 16 // change the admission stage of an institution
 	KindRevokeCertificate CommandKind = 17 // revoke a TLS certificate
 	KindSetPolicy         CommandKind = 18 // set how reports are weighed
-	KindSetLives          CommandKind = 19 // set the longest life of listings for each code
+	KindSetLives          CommandKind = 19 // set the maximum lifetime of listings per code
 	KindFeedback          CommandKind = 20 // report measures taken because of listings
-	KindProtect           CommandKind = 21 // protect subjects, or end their protection
+	KindProtect           CommandKind = 21 // shield subjects from reports, or stop doing so
 
 	// From protocol 3 on:
 	KindSetInstitutionCodes CommandKind = 22 // change the directory of institution codes
@@ -48,7 +48,7 @@ const (
 	KindComplain         CommandKind = 26 // open complaints about listings
 	KindAnswerComplaints CommandKind = 27 // act on complaints; see [ComplaintAct]
 	KindSetClosedDays    CommandKind = 28 // set the periods in which no deadline runs
-	KindSetSealingKey    CommandKind = 29 // set the key for texts to an institution
+	KindSetSealingKey    CommandKind = 29 // set an institution's public encryption key
 	KindErase            CommandKind = 30 // destroy the content of listings and complaints
 	KindFindings         CommandKind = 31 // report an institution's findings about listings
 
@@ -58,26 +58,26 @@ const (
 	KindCloseDays   CommandKind = 34 // commit an institution to its daily totals
 
 	// From protocol 8 on:
-	KindUndo           CommandKind = 35 // take back a reporter's changes to listings
-	KindStageRules     CommandKind = 36 // activate a rule set in stages, or with its own bound
+	KindUndo           CommandKind = 35 // revert a reporter's changes to listings
+	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or cap its advice
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy
-	KindSetPurposes    CommandKind = 38 // change the purposes of an institution
+	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
 	KindExtend         CommandKind = 39 // report listings again with new dates
 )
 
 const commandKindCount = CommandKind(len(commands))
 
-// commandRow describes a kind of command. The type that implements [Params] has the command's
-// fields, their encoding and its effect.
+// commandRow describes a kind of command. The command's fields, encoding and effect are defined by
+// its [Params] type.
 type commandRow struct {
 	name     string
-	purpose  string // purpose in words, such as "activate rule sets"
+	purpose  string // for messages, such as "activate rule sets"
 	chinese  string // the purpose in Chinese
 	params   func() Params
-	protocol uint32            // the first protocol that has it
+	protocol uint32            // the protocol that introduced the command
 	authors  []InstitutionRole // roles that may send it; see also [step.authorize]
-	// quorum is true if the command always needs the founding threshold of hub keys, which is the
-	// number of keys that was set when the network was founded. See also [step.needsQuorum].
+	// quorum is true if the command always needs signatures from several hub keys. The required
+	// number was set when the network was founded. See also [step.needsQuorum].
 	quorum    bool
 	firstItem ItemOp // operation of the first item; zero if the command has no items
 }
@@ -88,9 +88,9 @@ var (
 	allRoles      = []InstitutionRole{RoleHub, RoleMember, RoleAuditor}
 )
 
-// commands has a row for each kind. KindFound has no authors, because there are no roles before the
-// founding. KindPermits needs only one hub key, because a permission can be revoked as easily and
-// moves no money by itself.
+// commands is indexed by kind. KindFound has no authors, because no roles exist before the network
+// is founded. KindPermits needs only one hub key, because a permission is easy to revoke and moves
+// no money by itself.
 var commands = [...]commandRow{
 	KindFound:         {name: "found", purpose: "found the network", chinese: "创建网络", params: newParams[Found], protocol: 1},
 	KindAdmit:         {name: "admit", purpose: "admit institutions", chinese: "接入机构", params: newParams[Admit], protocol: 1, authors: hubOnly},
@@ -142,7 +142,7 @@ var commands = [...]commandRow{
 	KindExtend: {name: "extend", purpose: "extend listings", chinese: "延长名单记录有效期", params: newParams[Extend], protocol: 8, authors: hubAndMembers},
 }
 
-// newParams returns new, empty fields of a command.
+// newParams returns a pointer to a new zero T.
 func newParams[T any, P interface {
 	*T
 	Params
@@ -166,11 +166,10 @@ func (k CommandKind) String() string {
 	return fmt.Sprintf("command(%d)", uint8(k))
 }
 
-// Protocol returns the first protocol that has this kind of command, or 0 if this program does not
-// know it.
+// Protocol returns the protocol that introduced this kind of command, or 0 if the kind is unknown.
 func (k CommandKind) Protocol() uint32 { return k.row().protocol }
 
-// Deed returns the purpose of the command in words, such as "activate rule sets".
+// Deed describes the command's purpose for messages, such as "activate rule sets".
 func (k CommandKind) Deed() string {
 	if purpose := k.row().purpose; purpose != "" {
 		return purpose
@@ -181,8 +180,8 @@ func (k CommandKind) Deed() string {
 // DeedInChinese returns Deed in Chinese, such as 启用规则集.
 func (k CommandKind) DeedInChinese() string { return k.row().chinese }
 
-// roleRefusal returns the text that refuses the command to other roles. It names the roles that may
-// send it.
+// roleRefusal returns the error text for an author whose role may not send the command. The text
+// lists the permitted roles.
 func (k CommandKind) roleRefusal() string {
 	plural := [...]string{RoleHub: "the hub", RoleMember: "members", RoleAuditor: "auditors"}
 	var roles []string

@@ -16,7 +16,7 @@ func TestEachCommandKindHasACompleteRow(t *testing.T) {
 			t.Errorf("the row of command %d lacks a field: %+v", kind, row)
 		}
 		if row.params == nil || row.params().Kind() != kind {
-			t.Errorf("the row of %s makes the fields of another command", kind)
+			t.Errorf("the row of %s has no params, or params of another kind", kind)
 		}
 	}
 }

@@ -1,8 +1,8 @@
 package risk
 
-// Comparison asks which reports would only repeat the content of a listing. It is no command: one node
-// answers it from its own state, and nothing changes. The reporter can then send an [Extend] in place of
-// these reports.
+// Comparison is a query that finds out which reports merely repeat an existing listing. The
+// reporter can then send a much smaller [Extend] instead of those reports. A Comparison is not
+// replicated: a single node answers it from local state.
 //
 //	reporter 16 | u16 n { item | u32 length | data of the body }
 type Comparison struct {
@@ -12,15 +12,16 @@ type Comparison struct {
 	Bodies []Body
 }
 
-// Match is a report whose listing, or whose case, has exactly the report's content and identifiers.
+// Match is a report that has exactly the same content and identifiers as an existing listing or
+// group of listings (a [Case]).
 type Match struct {
 	Index   int       // of the report's first item
 	Listing ListingID // the listing of that item
 	Extends bool      // the report's dates would extend the listing
 }
 
-// Compared is the answer to a [Comparison]. Size and Time describe the state that was compared; see
-// [Extend].
+// Compared is the result of a [Comparison]. Size and Time are the ledger size and network time of
+// the compared state; see [Extend].
 type Compared struct {
 	Size    uint64
 	Time    int64
@@ -55,12 +56,12 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 	return c, nil
 }
 
-// Run compares the reports with a state whose ledger has the given size, at the time at. It only reads the
-// state. It finds the listings with the same code as a command does, but compares each report by itself. A
-// report that the network would refuse has no match.
-func (c *Comparison) Run(st State, size uint64, at int64) (Compared, error) {
+// Run compares the reports with st at time now, without changing st. The size parameter is the size
+// of the ledger. Run finds listings the way a [Listings] command does, except that earlier reports
+// do not affect later ones. A report that the network would refuse has no match.
+func (c *Comparison) Run(st State, size uint64, now int64) (Compared, error) {
 	s := &step{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
-	if err := s.loadTime(at); err != nil || s.net == nil {
+	if err := s.loadTime(now); err != nil || s.net == nil {
 		return Compared{}, err
 	}
 	if err := s.loadReportingState(c.Reporter); err != nil {
@@ -82,8 +83,8 @@ func (c *Comparison) Run(st State, size uint64, at int64) (Compared, error) {
 	return result, nil
 }
 
-// findSameReport returns the listing that has the content and the identifiers of the report with n items
-// from the index first on. It returns nil if there is none.
+// findSameReport returns the listing with the same content and identifiers as a report, or nil if
+// there is none. The report consists of n items, starting at index first.
 func (s *step) findSameReport(first, n int) (*Listing, error) {
 	if n > 1 {
 		return s.findSameCase(ItemID{Leaf: s.leaf, Item: uint16(first)}, n)

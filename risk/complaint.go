@@ -2,36 +2,37 @@ package risk
 
 import "slices"
 
-// A complaint is an objection to a listing and its case. The reporter of the listing answers the
-// complaint. If the reporter insists on the listing, the hub decides. If the reporter or the hub is
-// late, the advice of the listing becomes milder. No timer does this. The deadlines are computed
-// when a state of the complaint begins, and are saved in the listing's record, where a check reads
-// them; see [Dispute].
+// A complaint is an objection to a listing and to the other listings of its case. The institution
+// that opens it is the filer. The listing's reporter must answer. If the reporter insists on the
+// listing, the hub decides.
+//
+// If the reporter or the hub misses a deadline, the listing's advice becomes milder. There is no
+// timer. Each state change computes the deadlines and saves them in the listing's record, where
+// payment checks read them; see [Dispute].
 
 // firstProtocolWithComplaints is the first protocol that has complaints.
 const firstProtocolWithComplaints = 6
 
-// The periods of a complaint, in days. They do not count the days of closed periods, such as Spring
-// Festival; see [ClosedDays]. Only AgainDays and WordsDays count all days.
+// The time limits of a complaint, in days. Holidays such as Spring Festival do not count, except in
+// AgainDays and WordsDays; see [ClosedDays].
 const (
-	// AnswerDays is the time that the reporter has for its answer.
+	// AnswerDays is how long the reporter has to answer.
 	AnswerDays = 7
-	// LateDays is the time from a missed answer to the end of the listing. Until then, the
-	// strictest advice of the listing is to verify the person.
+	// LateDays is the time from a missed answer deadline to the end of the listing. During this
+	// time, the listing's advice is capped at step_up.
 	LateDays = 14
-	// PapersDays is the time that the filer has to send papers, which are documents that support
-	// the complaint. The reporter's deadline moves by this time. The filer is the institution that
-	// opened the complaint.
+	// PapersDays is how long the filer has to send supporting documents ("papers"). The reporter's
+	// deadline is postponed by the same time.
 	PapersDays = 7
-	// DecisionDays is the time that the hub has for its decision.
+	// DecisionDays is how long the hub has to decide.
 	DecisionDays = 14
-	// HubLateDays is the time after a missed decision of the hub. From then on, the strictest
-	// advice of the listing is to verify the person.
+	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing's
+	// advice is capped at step_up.
 	HubLateDays = 30
-	// AgainDays is the time after the end of a complaint in which another complaint about the same
-	// listing is refused, unless the listing has been revised.
+	// AgainDays is how long after a complaint ends a new complaint about the same listing is
+	// refused, unless the listing was revised.
 	AgainDays = 90
-	// WordsDays is how long the sealed texts are kept after the end of a complaint.
+	// WordsDays is how long a complaint's encrypted texts are kept after it ends.
 	WordsDays = 30
 )
 
@@ -43,7 +44,7 @@ const (
 	NotMe          Ground = 1 // the identifier does not belong to the reported person
 	IdentityStolen Ground = 2 // somebody else acted under the subject's name
 	WrongFacts     Ground = 3
-	Cured          Ground = 4 // the report was true, but is no longer
+	Cured          Ground = 4 // the report was true, but no longer applies
 	NoReasonGiven  Ground = 5
 )
 
@@ -51,7 +52,7 @@ var groundNames = [...]string{NotMe: "not_me", IdentityStolen: "identity_stolen"
 
 func (g Ground) String() string { return nameOf(groundNames[:], uint8(g), "ground") }
 
-// Valid reports whether this protocol knows the ground.
+// Valid reports whether g is a known ground.
 func (g Ground) Valid() bool { return g > 0 && int(g) < len(groundNames) }
 
 // ParseGround reads a ground's name.
@@ -75,7 +76,7 @@ var basisNames = [...]string{IdentityChecked: "identity_checked", FactsChecked: 
 
 func (b Basis) String() string { return nameOf(basisNames[:], uint8(b), "basis") }
 
-// Valid reports whether this protocol knows the basis.
+// Valid reports whether b is a known basis.
 func (b Basis) Valid() bool { return b > 0 && int(b) < len(basisNames) }
 
 // ParseBasis reads the name of a basis.
@@ -92,14 +93,14 @@ const (
 	Open       ComplaintState = 1  // the reporter has to answer
 	MorePapers ComplaintState = 2  // the reporter waits for papers
 	Confirmed  ComplaintState = 3  // the reporter insists on the listing; the hub decides
-	Referred   ComplaintState = 4  // the reporter is not in stage live; the hub decides
+	Referred   ComplaintState = 4  // the reporter is not a live member; the hub decides
 	Conceded   ComplaintState = 5  // the reporter agrees that the listing is wrong
 	Upheld     ComplaintState = 6  // the hub keeps the listing
-	Milder     ComplaintState = 7  // the listing stays with milder advice, or as a victim's
+	Milder     ComplaintState = 7  // the advice is reduced, or the subject is a victim
 	Overturned ComplaintState = 8  // the hub has ended the listing
 	Cancelled  ComplaintState = 9  // by the institution that opened the complaint
-	Lapsed     ComplaintState = 10 // nobody answered in time, so the listing has ended
-	Void       ComplaintState = 11 // the listing has ended for a reason outside the complaint
+	Lapsed     ComplaintState = 10 // nobody answered in time, so the listing ended
+	Void       ComplaintState = 11 // the listing ended for an unrelated reason
 )
 
 var complaintStateNames = [...]string{Open: "open", MorePapers: "more_papers", Confirmed: "confirmed", Referred: "referred", Conceded: "conceded",
@@ -118,7 +119,8 @@ func ParseComplaintState(name string) (ComplaintState, error) {
 // Closed reports whether the complaint has ended.
 func (s ComplaintState) Closed() bool { return s >= Conceded }
 
-// WaitsFor names the side that has to act now: reporter, filer or hub. It is empty once the complaint is closed.
+// WaitsFor returns the party that must act next: "reporter", "filer" or "hub". It returns "" once
+// the complaint is closed.
 func (s ComplaintState) WaitsFor() string {
 	switch s {
 	case Open:
@@ -132,13 +134,13 @@ func (s ComplaintState) WaitsFor() string {
 	}
 }
 
-// Complaint is the record of a complaint. Its texts are sealed, which means encrypted for the
-// institutions that may read them. Each text has a [Cause] of its own, under the id of the item
-// that contained it.
+// Complaint is the record of a complaint. Its texts are sealed, that is, encrypted for the
+// institutions that may read them. Each text is tracked by a separate [Cause] record, keyed by the
+// id of the item that carried the text.
 //
 //	key K complaint 16 | u64 leaf u16 item of the listing | reporter 16 | filer 16 |
 //	u8 ground | u8 state | u8 basis | i64 by | i64 ends | i64 papers | i64 next |
-//	u16 revisions | u8 steps { u64 leaf | u16 item of its words | u8 act | i64 at }
+//	u16 revisions | u8 steps { u64 leaf | u16 item of its text | u8 act | i64 at }
 type Complaint struct {
 	ID       ID // computed from the receipt; see [ComplaintID]
 	Listing  ListingID
@@ -147,7 +149,7 @@ type Complaint struct {
 	Ground   Ground
 	State    ComplaintState
 	Basis    Basis  // zero unless the reporter insists on the listing
-	By       int64  // deadline of the side that has to act; zero once closed
+	By       int64  // deadline of the party that must act; zero once closed
 	Ends     int64  // when the listing ends if nobody answers; zero if never
 	Papers   int64  // deadline for papers; zero if none were requested
 	Next     int64  // when sweepComplaints reads the record again
@@ -155,24 +157,24 @@ type Complaint struct {
 	Steps    []ComplaintStep
 }
 
-// ComplaintStep is one event in the course of a complaint. The first one is its opening.
+// ComplaintStep is one event in a complaint's history. The first step is the filing.
 type ComplaintStep struct {
-	Words ItemID       // the item that has the sealed text
-	Act   ComplaintAct // zero for the opening, and for an end without an answer
+	Words ItemID       // the item that carries the sealed text
+	Act   ComplaintAct // zero for the filing, and for an end without an answer
 	At    int64
 }
 
-// Since returns the time at which the present state began.
+// Since returns the time at which the current state began.
 func (c *Complaint) Since() int64 {
 	for _, step := range slices.Backward(c.Steps) {
 		if step.Act != Share {
 			return step.At
 		}
 	}
-	return 0 // cannot happen, because the opening is a step
+	return 0 // unreachable: the filing is always a step
 }
 
-// Due returns the deadline of the side that has to act; see [ComplaintState.WaitsFor]. It is zero
+// Due returns the deadline of the party that must act; see [ComplaintState.WaitsFor]. It is zero
 // once the complaint is closed.
 func (c *Complaint) Due(t int64) int64 {
 	switch state := c.StateAt(t); {
@@ -185,7 +187,7 @@ func (c *Complaint) Due(t int64) int64 {
 	}
 }
 
-// ComplaintID returns the id of the complaint whose receipt has these random bytes.
+// ComplaintID derives a complaint's id from the random bytes of the complainant's receipt.
 func ComplaintID(receipt [16]byte) ID {
 	sum := hashUnder(domainReceipt, receipt[:])
 	return ID(sum[:16])
@@ -222,11 +224,11 @@ func (c *Complaint) read(r *reader) {
 	}
 }
 
-// maxComplaintSteps is the number of steps in the longest complaint (open, ask for papers, send
-// them, confirm, decide), with [MaxShares].
+// maxComplaintSteps allows for the longest sequence (file, ask for papers, send papers, confirm,
+// decide) plus [MaxShares] Share acts.
 const maxComplaintSteps = 5 + MaxShares
 
-// StateAt returns the state at a time. It does not notice that the listing has ended for another
+// StateAt returns the state at time t. It does not detect that the listing ended for an unrelated
 // reason; see [Void].
 func (c *Complaint) StateAt(t int64) ComplaintState {
 	switch {
@@ -254,8 +256,8 @@ func LoadComplaint(st State, id ID) (*Complaint, error) {
 	return c, nil
 }
 
-// Filed is the number of complaints that an institution has opened and that have not ended. The hub
-// has no such record.
+// Filed counts the open complaints that an institution has filed. The hub's complaints are not
+// counted.
 //
 //	key Q reporter 16 | u16 open
 type Filed struct {
@@ -274,7 +276,7 @@ type Filing struct {
 	Ground    Ground
 }
 
-// Complain opens complaints. The sealed text of each is in the item with the same index.
+// Complain opens complaints. The command's item i carries the sealed text of Filings[i].
 //
 //	u16 n { u64 leaf | u16 item | complaint 16 | u8 ground }
 type Complain struct{ Filings []Filing }
@@ -299,10 +301,10 @@ func (p *Complain) read(r *reader) {
 	}
 }
 
-// ComplaintAct is an act on a complaint.
+// ComplaintAct is an action that a party takes on a complaint.
 type ComplaintAct uint8
 
-// The acts. See complaintTransitions for the rules.
+// The actions. complaintTransitions defines who may take each action, and when.
 const (
 	Concede    ComplaintAct = 1
 	Confirm    ComplaintAct = 2
@@ -312,9 +314,8 @@ const (
 	Uphold     ComplaintAct = 6
 	Amend      ComplaintAct = 7
 	Overturn   ComplaintAct = 8
-	// Share lets another reader, or a newer key, open the sealed texts of the complaint. The body
-	// of the act contains the keys that decrypt these texts. The state of the complaint stays the
-	// same.
+	// Share grants another reader, or a newer key, access to the complaint's sealed texts. The
+	// item's body contains the decryption keys. The complaint's state does not change.
 	Share ComplaintAct = 9
 )
 
@@ -339,8 +340,7 @@ type ComplaintAnswer struct {
 	AtMost    Advice // only for [Amend]: strictest advice; zero marks a victim
 }
 
-// AnswerComplaints has acts on complaints. The sealed text of each is in the item with the same
-// index.
+// AnswerComplaints acts on complaints. The command's item i carries the sealed text of Answers[i].
 //
 //	u16 n { complaint 16 | u8 act | u8 basis | u8 at_most }
 type AnswerComplaints struct{ Answers []ComplaintAnswer }
@@ -365,11 +365,11 @@ func (p *AnswerComplaints) read(r *reader) {
 	}
 }
 
-// ClosedPeriod is a time in which no deadline runs, such as Spring Festival. From and To are in
-// milliseconds. To is the first millisecond after the period.
+// ClosedPeriod is a holiday, such as Spring Festival, that does not count towards deadlines. From
+// and To are Unix milliseconds, and To is exclusive.
 type ClosedPeriod struct{ From, To int64 }
 
-// ClosedDays has the periods in which no deadline runs. The hub sets them. The earliest is first.
+// ClosedDays lists the closed periods in chronological order. The hub sets them.
 //
 //	key D | u8 n { i64 from | i64 to }
 type ClosedDays struct{ Periods []ClosedPeriod }
@@ -420,19 +420,19 @@ func LoadClosedDays(st State) (ClosedDays, error) {
 
 // After returns the time that is the given number of days later. Closed periods do not count.
 func (d *ClosedDays) After(from int64, days int) int64 {
-	at, left := from, int64(days)*dayMillis
+	t, remaining := from, int64(days)*dayMillis
 	for _, p := range d.Periods {
-		if p.To <= at {
+		if p.To <= t {
 			continue
 		}
-		if open := max(0, p.From-at); open >= left {
+		if openMillis := max(0, p.From-t); openMillis >= remaining {
 			break
 		} else {
-			left -= open
+			remaining -= openMillis
 		}
-		at = p.To
+		t = p.To
 	}
-	return at + left
+	return t + remaining
 }
 
 func (p *SetClosedDays) apply(s *step) error {

@@ -63,7 +63,6 @@ func newNetworkWithListing(t rapid.TB) (*testNetwork, ListingID, report) {
 	return network, ListingID{Leaf: uint64(len(network.log) - 1)}, r
 }
 
-// countErrors returns the number of errors of a reporter.
 func (network *testNetwork) countErrors(reporter actor) uint64 {
 	r, err := LoadReputation(network.state, reporter.id)
 	if err != nil {
@@ -72,12 +71,12 @@ func (network *testNetwork) countErrors(reporter actor) uint64 {
 	return r.Errors
 }
 
-// complaintParties has the institutions that try acts on a complaint. Auditors are not allowed to
-// act on complaints, and the tests check that.
+// complaintParties lists the institutions that attempt each action. The auditor must always be
+// refused.
 var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "hub": hub, "auditor": auditor}
 
-// tryShare lets a party share the texts of a complaint that prepare has brought into a state. This
-// must not change the state.
+// tryShare has role share the texts of a complaint, and verifies that the complaint's state does
+// not change. The prepare function first moves the complaint into the given state.
 func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
 	t.Helper()
 	network, id, _ := newNetworkWithListing(t)
@@ -89,12 +88,12 @@ func tryShare(t *testing.T, state ComplaintState, role string, prepare func(netw
 	}
 	got, after := network.answerComplaint(complaintParties[role], "one", Share), network.complaint("one")
 	if got != want || after.StateAt(network.now) != before.StateAt(network.now) || after.Due(network.now) != before.Due(network.now) {
-		t.Errorf("the share is %s, want %s, and the complaint went from %+v to %+v", got, want, before, after)
+		t.Errorf("share: got %s, want %s; the complaint went from %+v to %+v", got, want, before, after)
 	}
 }
 
-// This test tries every act of every party in every state. For each party, the table has the state
-// after each act, in the order of the variable acts. A "-" means that the act must be refused.
+// This test tries every action by every party in every state. Each string in nextStates lists the
+// resulting states, in the order of acts. A "-" means that the action must be refused.
 func TestComplaintActsInEachStateByEachRole(t *testing.T) {
 	acts := []ComplaintAct{Concede, Confirm, AskPapers, SendPapers, Cancel, Uphold, Amend, Overturn}
 	runSteps := func(network *testNetwork, steps ...func()) {
@@ -138,18 +137,18 @@ func TestComplaintActsInEachStateByEachRole(t *testing.T) {
 				t.Run(row.state.String()+": "+role+" tries to "+act.String(), func(t *testing.T) {
 					network, id, _ := newNetworkWithListing(t)
 					if got := network.fileComplaint(wallet, id, "one", WrongFacts); got != "noted" {
-						t.Fatalf("the complaint is %s", got)
+						t.Fatalf("filing: got %s, want noted", got)
 					}
 					row.prepare(network)
 					before := network.complaint("one").StateAt(network.now)
 					got := network.answerComplaint(author, "one", act)
 					after := network.complaint("one").StateAt(network.now)
-					if expected := "-"; len(want) > 0 && want[i] != expected {
+					if refused := "-"; len(want) > 0 && want[i] != refused {
 						if got != "noted" && got != "erased" || after.String() != want[i] {
-							t.Fatalf("the act is %s, and the complaint %s, want %s", got, after, want[i])
+							t.Fatalf("got result %s and state %s, want state %s", got, after, want[i])
 						}
 					} else if got == "noted" || got == "erased" || after != before && !after.Closed() {
-						t.Fatalf("the act is %s, and the complaint went from %s to %s", got, before, after)
+						t.Fatalf("got result %s and a change from %s to %s, want a refusal", got, before, after)
 					}
 				})
 			}
@@ -166,7 +165,7 @@ func TestComplaintActsInEachStateByEachRole(t *testing.T) {
 // the listing ends.
 func TestListingWeakensWithoutAnAnswerToAComplaint(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
-	opened := network.now
+	openedAt := network.now
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	for _, c := range []struct {
 		day      int64
@@ -174,22 +173,22 @@ func TestListingWeakensWithoutAnAnswerToAComplaint(t *testing.T) {
 		verifies bool
 	}{{1, Disputed, false}, {6, Disputed, false}, {8, Disputed, true}, {20, Disputed, true}, {22, Expired, true}} {
 		l := network.listing(id)
-		if at := opened + c.day*day; l.StateAt(at) != c.state || l.VerifiesAt(at) != c.verifies {
+		if at := openedAt + c.day*day; l.StateAt(at) != c.state || l.VerifiesAt(at) != c.verifies {
 			t.Errorf("day %d: %s, verifies %t", c.day, l.StateAt(at), l.VerifiesAt(at))
 		}
 	}
 	r.item.SourceDate, r.item.Expiry = network.now, network.now+300*day // the next import of the same list
 	network.publish(acquirer, 1, r)
-	if l := network.listing(id); l.StateAt(opened+22*day) != Expired || l.reporterExpiry() != r.item.Expiry {
-		t.Errorf("an import has answered the complaint: the listing is %s, and ends %d", l.StateAt(opened+22*day), l.reporterExpiry())
+	if l := network.listing(id); l.StateAt(openedAt+22*day) != Expired || l.reporterExpiry() != r.item.Expiry {
+		t.Errorf("after an import: got state %s and expiry %d, want expired and the import's expiry", l.StateAt(openedAt+22*day), l.reporterExpiry())
 	}
-	network.now = opened + 22*day
+	network.now = openedAt + 22*day
 	r.item.SourceDate = network.now
 	if got := resultOf(network.publishAs(acquirer, r)); got != "cleared" {
-		t.Errorf("the next import of the same list is %s", got)
+		t.Errorf("next import of the same list: got %s, want cleared", got)
 	}
 	if c := network.complaint("one"); c.State != Lapsed || network.countErrors(acquirer) != 2 {
-		t.Errorf("the complaint is %s, and %d errors count", c.State, network.countErrors(acquirer))
+		t.Errorf("got state %s and %d errors, want lapsed and 2", c.State, network.countErrors(acquirer))
 	}
 }
 
@@ -246,7 +245,7 @@ func TestConcedingACuredReportCountsNoError(t *testing.T) {
 	network.fileComplaint(wallet, id, "one", Cured)
 	network.answerComplaint(acquirer, "one", Concede)
 	if l := network.listing(id); l.State != Withdrawn || network.countErrors(acquirer) != 0 {
-		t.Errorf("the listing is %s, and %d errors count", l.State, network.countErrors(acquirer))
+		t.Errorf("got state %s and %d errors, want withdrawn and 0", l.State, network.countErrors(acquirer))
 	}
 }
 
@@ -265,7 +264,7 @@ func TestDeadlineMovesWhilePapersAreMissing(t *testing.T) {
 		t.Errorf("after three days without papers the answer is due %d h later", (c.By-deadline)/hour)
 	}
 	if got := network.answerComplaint(acquirer, "one", AskPapers); got != "too_many" {
-		t.Errorf("the second request for papers is %s", got)
+		t.Errorf("second request for papers: got %s, want too_many", got)
 	}
 }
 
@@ -287,12 +286,12 @@ func TestDecisionAboutAListingOfTheHubNeedsAnAuditor(t *testing.T) {
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	network.answerComplaint(hub, "one", Confirm)
 	if got := network.answerComplaint(hub, "one", Uphold); got != "needs_cosigner" {
-		t.Errorf("without an auditor the decision is %s", got)
+		t.Errorf("decision without an auditor: got %s, want needs_cosigner", got)
 	}
 	c := network.command(hub, 1, &AnswerComplaints{Answers: []ComplaintAnswer{{Complaint: idNamed("one"), Act: Uphold}}})
 	c.Signers = append(c.Signers, auditor.signers(1)...)
 	if got := network.sendAnswers(c); got != "noted" || network.complaint("one").State != Upheld {
-		t.Errorf("with an auditor the decision is %s", got)
+		t.Errorf("decision with an auditor: got %s, want noted", got)
 	}
 }
 
@@ -312,7 +311,7 @@ func TestInvalidComplaintsAreRefused(t *testing.T) {
 	} {
 		want := map[string]string{"its own listing": "not_permitted", "a listing of an authority": "not_permitted", "a listing that does not exist": "not_found",
 			"an unknown ground": "bad_field", "the first complaint": "noted", "a second complaint": "already_exists"}[name]
-		// The calls above run in any order, so each of the two complaints can be the first.
+		// The test accepts either of the two valid complaints as the first.
 		if got != want && (name != "a second complaint" && name != "the first complaint" || got != "noted" && got != "already_exists") {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
@@ -345,27 +344,27 @@ func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	for n := range MaxShares - SharesOfHub {
 		if got := network.answerComplaint(acquirer, "one", Share); got != "noted" {
-			t.Fatalf("share %d is %s", n+1, got)
+			t.Fatalf("share %d: got %s, want noted", n+1, got)
 		}
 	}
 	if got := network.answerComplaint(wallet, "one", Share); got != "too_many" {
-		t.Errorf("the filer's share is %s, want too_many", got)
+		t.Errorf("filer's share: got %s, want too_many", got)
 	}
 	network.answerComplaint(acquirer, "one", Confirm)
 	network.answerComplaint(hub, "one", Uphold)
 	network.now += (WordsDays - 1) * day
 	if got := network.answerComplaint(hub, "one", Share); got != "noted" {
-		t.Errorf("in time, the hub's share is %s", got)
+		t.Errorf("hub's share in time: got %s, want noted", got)
 	}
 	network.now += 2 * day
 	if got := network.answerComplaint(hub, "one", Share); got != "ended" {
-		t.Errorf("after %d days, the hub's share is %s", WordsDays, got)
+		t.Errorf("hub's share after %d days: got %s, want ended", WordsDays, got)
 	}
 	network.now += day
 	network.publish(acquirer, 1, reportOn(KindPhone, 7, network.now)) // any command removes expired texts
 	for i, step := range network.complaint("one").Steps {
 		if _, kept := network.state.bodies[step.Words]; kept {
-			t.Errorf("the words of step %d are still there", i)
+			t.Errorf("the text of step %d is still stored", i)
 		}
 	}
 }
@@ -384,12 +383,12 @@ func TestInstitutionCanHaveFiftyOpenComplaints(t *testing.T) {
 			want = "too_many"
 		}
 		if got := network.fileComplaint(wallet, id, string(rune('A'+n)), WrongFacts); got != want {
-			t.Fatalf("complaint %d is %s", n+1, got)
+			t.Fatalf("complaint %d: got %s", n+1, got)
 		}
 	}
 	network.answerComplaint(wallet, "A", Cancel)
 	if got := network.fileComplaint(wallet, ids[MaxOpenComplaints], "last", WrongFacts); got != "noted" {
-		t.Errorf("after the end of one complaint, another is %s", got)
+		t.Errorf("filing after a complaint ended: got %s, want noted", got)
 	}
 }
 
@@ -402,8 +401,8 @@ func TestClosedPeriodsDoNotCountForDeadlines(t *testing.T) {
 	}
 }
 
-// After any sequence of acts, and any time without acts, the number of open complaints must be
-// right. A replay without the sealed texts must produce the same records.
+// After any sequence of actions and idle periods, the count of open complaints must be correct. A
+// replay without the encrypted texts must produce the same records.
 func TestAnyOrderOfComplaintActsKeepsTheStateConsistent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		network, id, r := newNetworkWithListing(t)
@@ -425,24 +424,25 @@ func TestAnyOrderOfComplaintActsKeepsTheStateConsistent(t *testing.T) {
 				sendSuspensionItem(rapid.SampledFrom([]ItemOp{ItemSuspend, ItemResume}).Draw(t, "op"))(network, hub, id, r)
 			}
 		}
-		open := 0
+		wantOpen := 0
 		for _, name := range names {
 			if c, err := LoadComplaint(network.state, idNamed(name)); err != nil {
 				t.Fatal(err)
 			} else if c != nil && !c.State.Closed() && c.Filer == wallet.id {
-				open++
+				wantOpen++
 			}
 		}
 		f := &Filed{Filer: wallet.id}
-		if _, err := (&step{State: network.state}).load(f.key(), f.read); err != nil || int(f.Open) != open {
-			t.Fatalf("%d complaints of the wallet are open, and %d are counted (%v)", open, f.Open, err)
+		if _, err := (&step{State: network.state}).load(f.key(), f.read); err != nil || int(f.Open) != wantOpen {
+			t.Fatalf("%d complaints of the wallet are open, and %d are counted (%v)", wantOpen, f.Open, err)
 		}
 		network.replay(t, true, func(_ int, id ItemID) bool { _, kept := network.state.bodies[id]; return kept })
 		network.replay(t, true, func(int, ItemID) bool { return false })
 	})
 }
 
-// A check reads the record of each listing that it finds, so a complaint must not make this slower.
+// A payment check reads the record of every listing it finds, so a complaint must not slow that
+// read down.
 func TestComplaintAddsNoAllocationToReadingAListing(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	countAllocations := func() float64 {
@@ -456,6 +456,6 @@ func TestComplaintAddsNoAllocationToReadingAListing(t *testing.T) {
 	before := countAllocations()
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	if after := countAllocations(); after > before {
-		t.Errorf("%.0f allocations, and %.0f before", after, before)
+		t.Errorf("got %.0f allocations, want at most %.0f", after, before)
 	}
 }

@@ -1,19 +1,19 @@
 package risk
 
-// Dispute is the effect of complaints on a listing. It is part of the listing's record, so a check
-// needs no further read for it. All listings of a case have the same Dispute. In the record, it
-// follows the members of the [Case]:
+// Dispute holds the effect of complaints on a listing. It is stored in the listing's record, so a
+// payment check needs no extra read. All listings of a [Case] have the same Dispute. In the record,
+// it follows the case's members:
 //
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
 	Late      int64 // when the advice becomes milder; zero if no complaint is open
-	Ends      int64 // when the listing ends if the reporter does not answer; else zero
-	Expiry    int64 // the expiry that the reporter has set; zero if Ends is zero
+	Ends      int64 // when the listing ends without an answer, or zero
+	Expiry    int64 // the reporter's expiry; zero if Ends is zero
 
-	AtMost Advice // strictest advice that the hub allows; zero for no bound
-	Victim bool   // the hub has found that the subject is a victim
-	Freed  bool   // a complaint has ended the listing
+	AtMost Advice // the hub's cap on the advice; zero means no cap
+	Victim bool   // the hub ruled that the subject is a victim
+	Freed  bool   // a complaint ended the listing
 }
 
 const (
@@ -47,12 +47,12 @@ func readDispute(r *reader) Dispute {
 // Disputed reports whether a complaint about the listing is open.
 func (l *Listing) Disputed() bool { return l.Dispute.Late != 0 }
 
-// VerifiesAt reports whether the strictest advice of the listing is to verify the person, because
-// an answer to a complaint, or the hub's decision, is late.
+// VerifiesAt reports whether the listing's advice is capped at step_up at time t. The cap applies
+// if the reporter's answer or the hub's decision is overdue.
 func (l *Listing) VerifiesAt(t int64) bool { return l.Dispute.Late != 0 && t >= l.Dispute.Late }
 
-// isUnansweredAt reports whether the reporter's answer to a complaint is late. Such a listing does not
-// confirm the listings of others.
+// isUnansweredAt reports whether the reporter's answer to a complaint is overdue at time t. The
+// listing then no longer corroborates other reporters' listings.
 func (l *Listing) isUnansweredAt(t int64) bool { return l.Dispute.Ends != 0 && l.VerifiesAt(t) }
 
 // endsByComplaint reports whether a complaint has ended the listing, or will end it if the reporter does not
@@ -61,18 +61,18 @@ func (l *Listing) endsByComplaint() bool {
 	return l.Dispute.Freed || l.Dispute.Ends != 0 && l.Item.Expiry == l.Dispute.Ends
 }
 
-// Amend applies the hub's decision about a complaint to a decoded body. The stored body stays as
-// the reporter has signed it.
+// Amend applies the hub's ruling on a complaint to a decoded body. The stored body, which the
+// reporter signed, is not changed.
 func (l *Listing) Amend(body *ListingBody) {
 	if l.Dispute.Victim {
 		body.Part = PartVictim
 	}
-	if most := l.Dispute.AtMost; most != 0 {
-		body.Action = min(body.Action, most)
+	if maxAdvice := l.Dispute.AtMost; maxAdvice != 0 {
+		body.Action = min(body.Action, maxAdvice)
 	}
 }
 
-// reporterExpiry returns the expiry that the reporter has set.
+// reporterExpiry returns the expiry set by the reporter, ignoring complaint deadlines.
 func (l *Listing) reporterExpiry() int64 {
 	if l.Dispute.Ends != 0 {
 		return l.Dispute.Expiry
@@ -80,13 +80,13 @@ func (l *Listing) reporterExpiry() int64 {
 	return l.Item.Expiry
 }
 
-// setExpiry sets the expiry that the reporter wants. If an answer to a complaint is due, the
-// listing ends at Dispute.Ends at the latest.
-func (l *Listing) setExpiry(at int64) {
-	l.Item.Expiry = at
+// setExpiry sets the reporter's expiry. While a complaint awaits an answer, the effective expiry is
+// capped at Dispute.Ends.
+func (l *Listing) setExpiry(expiry int64) {
+	l.Item.Expiry = expiry
 	if l.Dispute.Ends != 0 {
-		l.Dispute.Expiry = at
-		l.Item.Expiry = min(at, l.Dispute.Ends)
+		l.Dispute.Expiry = expiry
+		l.Item.Expiry = min(expiry, l.Dispute.Ends)
 	}
 }
 

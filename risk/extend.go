@@ -1,16 +1,17 @@
 package risk
 
-// Extend reports listings of the author again, with new dates and the same content. It has the same
-// effect as a publication of that content, but needs about one bit of the ledger for each listing.
-// The author finds the listings with a [Comparison].
+// Extend sets new dates on the author's listings and leaves their content unchanged. It has the
+// same effect as publishing the listings again, but takes only about one bit of the ledger per
+// listing. The author finds the unchanged listings with a [Comparison].
 //
 //	u64 size | i64 time | i64 expiry | i64 source_date | u16 leaves { u64 leaf | u16 n | n bytes }
 //
-// The bytes have a bit for each item of the leaf, beginning with the highest bit of the first byte.
-// The leaves rise, and the last byte of each is not zero.
+// A listing's id is a leaf (a ledger index) and an item number. The n bytes are a bitmap of the
+// leaf's items, most significant bit first. Leaves are in ascending order, and no bitmap ends with
+// a zero byte.
 //
-// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger leaves out the last
-// outcomes if they repeat the one before them; see [AllOutcomes].
+// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger omits trailing
+// outcomes that repeat the previous outcome; see [AllOutcomes].
 type Extend struct {
 	// Size and Time are the size of the ledger and the network's time when the author compared the
 	// listings. A listing is refused if its content may have changed since.
@@ -18,8 +19,8 @@ type Extend struct {
 	Time int64
 
 	Expiry, SourceDate int64
-	// Listings has at most [MaxItems] ids in rising order. One listing of a case extends the whole
-	// case.
+	// Listings holds up to [MaxItems] ids in ascending order. Extending one listing of a [Case]
+	// extends the whole case.
 	Listings []ListingID
 }
 
@@ -31,7 +32,7 @@ func (p *Extend) appendTo(dst []byte) []byte {
 	var leaves []byte
 	count := uint16(0)
 	for rest := p.Listings; len(rest) > 0; count++ {
-		n := 1 // an id that is out of order begins another leaf, which read refuses
+		n := 1 // an out-of-order id starts a new leaf, which read rejects
 		for n < len(rest) && rest[n].Leaf == rest[0].Leaf && rest[n].Item > rest[n-1].Item {
 			n++
 		}
@@ -70,9 +71,9 @@ func (p *Extend) read(r *reader) {
 func (p *Extend) apply(s *step) error {
 	switch {
 	case len(p.Listings) == 0:
-		return refuse(BadField, "listings", "the command names no listing; give the ones to extend")
+		return refuse(BadField, "listings", "the command names no listing; specify the listings to extend")
 	case p.Size > s.leaf || p.Time > s.now:
-		return refuse(BadField, "size", "the comparison is of a later state than the network has; compare the listings again")
+		return refuse(BadField, "size", "the comparison is newer than the network's state; compare the listings again")
 	}
 	if err := s.loadReportingState(s.cmd.Author); err != nil {
 		return err
@@ -97,8 +98,8 @@ func (p *Extend) apply(s *step) error {
 	return nil
 }
 
-// extendListing applies the dates to the listing with the index i. wasEpochClosed is true if a replay has
-// this refusal as the recorded outcome.
+// extendListing applies the new dates to p.Listings[i]. wasEpochClosed is true during a replay if
+// the recorded outcome is EpochClosed.
 func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, error) {
 	l, raw, err := s.loadTarget(p.Listings[i])
 	switch {
@@ -116,7 +117,7 @@ func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, er
 	if err := s.validatePublication(&item); err != nil {
 		return Outcome{}, err
 	}
-	if err := s.validateEpochOf(l, wasEpochClosed); err != nil {
+	if err := s.validateEpoch(l, wasEpochClosed); err != nil {
 		return Outcome{}, err
 	}
 	out := Outcome{Status: Unchanged, Target: l.ID}
@@ -130,15 +131,16 @@ func (p *Extend) extendListing(s *step, i int, wasEpochClosed bool) (Outcome, er
 	return out, nil
 }
 
-// mayHaveChanged reports whether the content of a listing may be newer than the comparison. The leaf of the
-// content is not enough, because an [Undo] brings older content back. But an undo counts as a revision.
+// mayHaveChanged reports whether a listing's content may have changed since the comparison.
+// Checking the content's leaf is not enough, because an [Undo] restores older content. An undo
+// counts as a revision, so the time of the last revision is checked too.
 func (p *Extend) mayHaveChanged(l *Listing) bool {
 	return max(l.Rev.Leaf, l.Speaker().Leaf) >= p.Size || l.Revisions > 0 && l.ChangedAt >= p.Time
 }
 
-// validateEpochOf refuses a listing whose token key is not in use. The epoch is in the body. If a replay
-// lacks the body, wasClosed decides.
-func (s *step) validateEpochOf(l *Listing, wasClosed bool) error {
+// validateEpoch refuses a listing whose token key is no longer in use. The key's epoch is stored in
+// the body. If a replay lacks the body, wasClosed is used instead.
+func (s *step) validateEpoch(l *Listing, wasClosed bool) error {
 	body, err := s.Body(l.Rev)
 	if err != nil {
 		return err
@@ -157,9 +159,9 @@ func (s *step) validateEpochOf(l *Listing, wasClosed bool) error {
 	return nil
 }
 
-// AllOutcomes returns the outcomes of a command, given the ones that its leaf or [Result] has. For an
-// [Extend] it adds the outcomes that were left out, so that there is one for each listing. The outcomes of
-// other commands are complete.
+// AllOutcomes expands the outcomes recorded in the ledger or in a [Result]. For an [Extend] it
+// restores the omitted outcomes, so that each listing has one. For other commands it returns
+// recorded unchanged.
 func AllOutcomes(params Params, recorded []Outcome) []Outcome {
 	p, isExtend := params.(*Extend)
 	if !isExtend || len(recorded) == 0 || len(recorded) >= len(p.Listings) {

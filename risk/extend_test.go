@@ -18,7 +18,8 @@ func drawExtendParams(t *rapid.T) *Extend {
 	return p
 }
 
-// drawExtend draws an extension of listings of any reporter, after a comparison that may be some leaves old.
+// drawExtend draws an Extend command for random listings. Its comparison may be up to two ledger
+// entries old.
 func drawExtend(t *rapid.T, network *testNetwork) *Command {
 	p := network.newExtend()
 	p.Size -= rapid.Uint64Range(0, 2).Draw(t, "age")
@@ -31,12 +32,13 @@ func drawExtend(t *rapid.T, network *testNetwork) *Command {
 	return network.command(rapid.SampledFrom([]actor{acquirer, wallet, hub}).Draw(t, "extends"), 1, p)
 }
 
-// newExtend returns an extension for 60 days of listings that were compared with the present state.
+// newExtend returns a 60-day extension based on the current state.
 func (network *testNetwork) newExtend(ids ...ListingID) *Extend {
 	return &Extend{Size: uint64(len(network.log)), Time: network.now, Expiry: network.now + 60*day, SourceDate: network.now, Listings: ids}
 }
 
-// newNetworkWithPhones returns a network in which the acquirer has listed some phones, and their reports and ids.
+// newNetworkWithPhones returns a network in which the acquirer has listed count phones. It also
+// returns the reports and the listing ids.
 func newNetworkWithPhones(t *testing.T, count int) (network *testNetwork, reports []report, ids []ListingID) {
 	network = newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
@@ -64,7 +66,7 @@ func TestExtendRecordsOutcomesUntilTheyRepeat(t *testing.T) {
 	}
 }
 
-func TestExtendLeavesAListingAsItIs(t *testing.T) {
+func TestExtendLeavesIneligibleListingsUnchanged(t *testing.T) {
 	revise := func(network *testNetwork, r report) {
 		r.item.Level = 1
 		network.publish(acquirer, 1, r)
@@ -74,22 +76,22 @@ func TestExtendLeavesAListingAsItIs(t *testing.T) {
 		change func(*testNetwork, report, *Extend)
 		want   string
 	}{
-		"of another reporter":     {hub, func(*testNetwork, report, *Extend) {}, "not_permitted"},
-		"that does not exist":     {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.Listings = []ListingID{{Leaf: 1}} }, "not_found"},
-		"without a newer source":  {acquirer, func(_ *testNetwork, r report, p *Extend) { p.SourceDate = r.item.SourceDate }, "unchanged"},
-		"without a later expiry":  {acquirer, func(_ *testNetwork, r report, p *Extend) { p.Expiry = r.item.Expiry }, "unchanged"},
-		"with a source to come":   {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.SourceDate += day }, "bad_field"},
-		"that has expired since":  {acquirer, func(network *testNetwork, _ report, _ *Extend) { network.now += 31 * day }, "ended"},
-		"that was revised since":  {acquirer, func(network *testNetwork, r report, _ *Extend) { revise(network, r) }, "too_old"},
-		"newer than the compared": {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.Size-- }, "too_old"},
-		"that an undo has restored since": {acquirer, func(network *testNetwork, r report, p *Extend) {
+		"another reporter's listing":   {hub, func(*testNetwork, report, *Extend) {}, "not_permitted"},
+		"unknown listing":              {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.Listings = []ListingID{{Leaf: 1}} }, "not_found"},
+		"same source date":             {acquirer, func(_ *testNetwork, r report, p *Extend) { p.SourceDate = r.item.SourceDate }, "unchanged"},
+		"same expiry":                  {acquirer, func(_ *testNetwork, r report, p *Extend) { p.Expiry = r.item.Expiry }, "unchanged"},
+		"source date in the future":    {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.SourceDate += day }, "bad_field"},
+		"expired after the comparison": {acquirer, func(network *testNetwork, _ report, _ *Extend) { network.now += 31 * day }, "ended"},
+		"revised after the comparison": {acquirer, func(network *testNetwork, r report, _ *Extend) { revise(network, r) }, "too_old"},
+		"created after the comparison": {acquirer, func(_ *testNetwork, _ report, p *Extend) { p.Size-- }, "too_old"},
+		"restored after the comparison": {acquirer, func(network *testNetwork, r report, p *Extend) {
 			from := len(network.log)
 			revise(network, r)
 			network.now += minute
 			*p = *network.newExtend(p.Listings...)
 			network.sendUndo(network.undoCommand(from))
 		}, "too_old"},
-		"beyond the longest life of its code": {acquirer, func(network *testNetwork, r report, _ *Extend) {
+		"beyond the code's maximum lifetime": {acquirer, func(network *testNetwork, r report, _ *Extend) {
 			network.mustAccept(network.command(hub, 2, &SetLives{Lives: []LongestLife{{Code: r.item.Code, Days: 40}}}), nil)
 		}, "bad_expiry"},
 		"under a closed token key": {acquirer, func(network *testNetwork, _ report, _ *Extend) {
@@ -110,7 +112,7 @@ func TestExtendLeavesAListingAsItIs(t *testing.T) {
 				t.Errorf("the outcome is %s, want %s; the listing is %+v", got, c.want, l)
 			}
 			if replayed := network.replay(t, true, func(int, ItemID) bool { return false }); replayed.digest() != network.state.digest() {
-				t.Error("a replay without bodies gives another state")
+				t.Error("a replay without bodies produced a different state")
 			}
 		})
 	}
@@ -131,8 +133,8 @@ func TestExtendHasOneEncoding(t *testing.T) {
 	}
 	network := newTestNetwork(t)
 	for name, ids := range map[string][]ListingID{
-		"falling leaves": {{Leaf: 2}, {Leaf: 1}}, "falling items": {{Leaf: 1, Item: 1}, {Leaf: 1}}, "an id twice": {{Leaf: 1}, {Leaf: 1}},
-		"an item that no command has": {{Leaf: 1, Item: MaxItems}}, "too many listings": tooMany,
+		"descending leaves": {{Leaf: 2}, {Leaf: 1}}, "descending items": {{Leaf: 1, Item: 1}, {Leaf: 1}}, "an id twice": {{Leaf: 1}, {Leaf: 1}},
+		"an item number out of range": {{Leaf: 1, Item: MaxItems}}, "too many listings": tooMany,
 	} {
 		if _, err := network.command(acquirer, 1, network.newExtend(ids...)).Encode(); err == nil {
 			t.Errorf("a command with %s was encoded", name)
@@ -155,7 +157,7 @@ func FuzzComparison(f *testing.F) {
 			return
 		}
 		if _, err := c.Run(network.state, uint64(len(network.log)), network.now); err != nil || network.state.digest() != before || !slices.Equal(c.Encode(), data) {
-			t.Errorf("the comparison has failed, changed the state or another encoding: %v", err)
+			t.Errorf("the comparison failed, changed the state, or did not round-trip: %v", err)
 		}
 	})
 }

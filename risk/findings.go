@@ -5,24 +5,26 @@ import (
 	"strconv"
 )
 
-// An institution that was shown a listing can look into the matter and report its finding. Other
-// institutions see how many have reported each finding, but not their names. So a reporter learns
-// that it was right, and the hub learns which listings it should review. A finding is no further
-// evidence against the subject, because the institution has often only read the listing. But it
-// affects the reputation of the reporter, whose reports count as good only if others confirm some
-// of them; see [GoodReportsPerConfirmation].
+// An institution that encounters a listing can investigate and report its finding. Other
+// institutions see only anonymous counts of the findings. The counts show a reporter whether it was
+// right, and show the hub which listings to review.
+//
+// A finding does not count as more evidence against the subject, because it often rests on the
+// listing alone. It does affect the reporter's reputation, which grows only if others confirm some
+// of the reports; see [GoodReportsPerConfirmation].
 
-// FindingResult is a finding or a measure of an institution: a handling result of the PCAC (Payment
-// & Clearing Association of China; see [HandlingResults]), or one of the constants below. All
-// numbers from 1 to 99 are valid, because the PCAC's table may grow.
+// FindingResult is an institution's conclusion about a listing, or a measure that it took. The
+// value is one of the constants below, or a code from the table of the Payment & Clearing
+// Association of China (PCAC); see [HandlingResults]. All codes from 1 to 99 are valid, because
+// that table may grow.
 type FindingResult uint16
 
 // Results that are not in the PCAC's table.
 const (
 	FoundRight FindingResult = 1001
 	FoundWrong FindingResult = 1002
-	// FoundClean says that payments at a place where stolen cards were used end well again; see [Policy.Rest].
-	// It is known from protocol 8 on.
+	// FoundClean means that a place where stolen cards were used now has legitimate payments again;
+	// see [Policy.Rest]. It requires protocol 8.
 	FoundClean FindingResult = 1003
 
 	maxHandling FindingResult = 99
@@ -41,21 +43,20 @@ func (f FindingResult) String() string {
 	}
 }
 
-// Valid reports whether this protocol knows the result.
+// Valid reports whether f is a known result.
 func (f FindingResult) Valid() bool {
 	return f == FoundRight || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandling
 }
 
-// confirms reports whether the result means that the report was right. This is so if the
-// institution says it, or if it takes a measure against the merchant that nobody takes as a mere
-// precaution. Other measures confirm nothing. For example, an institution can suspend settlement as
-// a precaution, or reject a merchant only because of the listing.
+// confirms reports whether the result implies that the report was right. Besides FoundRight, only
+// measures too severe to be a precaution count. For example, suspending settlement or rejecting a
+// merchant may be a reaction to the listing alone, so it confirms nothing.
 func (f FindingResult) confirms() bool {
 	const contractEnded, terminalTakenBack, suspiciousTransaction FindingResult = 1, 9, 11 // see [HandlingResults]
 	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == suspiciousTransaction
 }
 
-// ParseFindingResult reads confirmed, wrong, clean, or the number of a handling result.
+// ParseFindingResult parses "confirmed", "wrong", "clean", or the number of a handling result.
 func ParseFindingResult(text string) (FindingResult, error) {
 	for _, f := range []FindingResult{FoundRight, FoundWrong, FoundClean} {
 		if text == f.String() {
@@ -101,8 +102,8 @@ func (p *Findings) read(r *reader) {
 	}
 }
 
-// FindingRecord is the newest finding of one institution about one listing. It is removed after the
-// listing.
+// FindingRecord is an institution's newest finding about a listing. It is removed once the listing
+// is gone.
 //
 //	key F u64 leaf u16 item reporter 16 | u16 result | i64 at | i64 until
 type FindingRecord struct {
@@ -181,9 +182,9 @@ func (s *step) applyFinding(f Finding) (Outcome, error) {
 	if err := s.countClean(l.ID, wasClean, f.Result == FoundClean); err != nil {
 		return Outcome{}, err
 	}
-	due := record.Until
+	oldUntil := record.Until
 	record.Result, record.At, record.Until = f.Result, s.now, l.purgeAt()
-	return Outcome{Status: Noted, Target: l.ID}, s.Put(Change{Key: record.key(), Old: previous, New: record.appendTo(nil), OldDue: due, NewDue: record.Until})
+	return Outcome{Status: Noted, Target: l.ID}, s.Put(Change{Key: record.key(), Old: previous, New: record.appendTo(nil), OldDue: oldUntil, NewDue: record.Until})
 }
 
 // sweepFindings removes findings about listings that have been removed.

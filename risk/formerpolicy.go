@@ -1,25 +1,22 @@
 package risk
 
-// firstProtocolWithFormerPolicy is the first protocol whose state has a [FormerPolicy].
 const firstProtocolWithFormerPolicy = 8
 
-// FormerPolicy is the policy that was in force before the active one. [RollbackPolicy] brings it
-// back.
+// FormerPolicy is the sharing policy that preceded the active policy. [RollbackPolicy] restores it.
 //
 //	key W | u8 rolled_back | as in [SetPolicy]
 type FormerPolicy struct {
-	RolledBack bool // a rollback ended it; otherwise [SetPolicy] replaced it
+	RolledBack bool // ended by a rollback rather than by [SetPolicy]
 	Policy     Policy
 }
 
-// RollbackPolicy brings back the policy that was in force before the active one. This policy gets a
-// new version, so that a version always means the same numbers. The replaced policy becomes the
-// [FormerPolicy]. One hub key is enough, because the founding threshold of keys has approved both
-// policies.
+// RollbackPolicy swaps the active policy with the [FormerPolicy]. The restored policy gets a new
+// version number, so that a version always identifies the same parameters. One hub key is enough,
+// because a quorum of hub keys has already approved both policies.
 //
 //	u32 from
 type RollbackPolicy struct {
-	From uint32 // the active version, so that two rollbacks at once undo one change
+	From uint32 // the active version; guards against a double rollback
 }
 
 // Kind returns [KindRollbackPolicy].
@@ -39,8 +36,8 @@ func (f *FormerPolicy) read(r *reader) {
 	f.Policy.read(r)
 }
 
-// LoadFormerPolicy reads the policy that was in force before the active one. It returns nil if no
-// policy was set since protocol 8.
+// LoadFormerPolicy reads the policy that preceded the active policy. It returns nil if no policy
+// has been set since protocol 8.
 func LoadFormerPolicy(st State) (*FormerPolicy, error) {
 	f := &FormerPolicy{}
 	raw, err := (&step{State: st}).load(f.key(), f.read)
@@ -50,9 +47,9 @@ func LoadFormerPolicy(st State) (*FormerPolicy, error) {
 	return f, err
 }
 
-// replacePolicy activates the next policy, and saves the previous policy as the [FormerPolicy]. Old
-// is the stored record of the previous policy, or nil if that was the built-in policy.
-func (s *step) replacePolicy(old []byte, previous, next *Policy, isRollback bool) error {
+// replacePolicy activates next and saves previous as the [FormerPolicy]. previousRaw is the stored
+// record of previous, or nil for the built-in policy.
+func (s *step) replacePolicy(previousRaw []byte, previous, next *Policy, isRollback bool) error {
 	if s.net.Protocol >= firstProtocolWithFormerPolicy {
 		former := &FormerPolicy{}
 		raw, err := s.load(former.key(), former.read)
@@ -63,12 +60,12 @@ func (s *step) replacePolicy(old []byte, previous, next *Policy, isRollback bool
 			return err
 		}
 	}
-	return s.save(old, next)
+	return s.save(previousRaw, next)
 }
 
 func (p *RollbackPolicy) apply(s *step) error {
 	previous := &Policy{}
-	old, err := s.load(previous.key(), previous.read)
+	previousRaw, err := s.load(previous.key(), previous.read)
 	if err != nil {
 		return err
 	}
@@ -78,12 +75,12 @@ func (p *RollbackPolicy) apply(s *step) error {
 		return err
 	case p.From != previous.Version:
 		return refuse(NothingToDo, "from", "policy %d is in force, not %d", previous.Version, p.From)
-	case old == nil:
+	case previousRaw == nil:
 		return refuse(NothingToDo, "from", "policy 0, which is built in, is in force, and there was none before it")
 	case former == nil:
 		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; put its numbers in force with risknet policy set", previous.Version, previous.Version)
 	}
 	next := former.Policy
 	next.Version = previous.Version + 1
-	return s.replacePolicy(old, previous, &next, true)
+	return s.replacePolicy(previousRaw, previous, &next, true)
 }

@@ -2,8 +2,7 @@ package risk
 
 import "testing"
 
-// activatePolicyWithDeny activates a policy that differs from the active one only in its number for
-// deny.
+// activatePolicyWithDeny activates a copy of the active policy with a different deny threshold.
 func (network *testNetwork) activatePolicyWithDeny(deny uint16) {
 	network.t.Helper()
 	p := network.policy()
@@ -23,7 +22,7 @@ func (network *testNetwork) policy() Policy {
 func (network *testNetwork) expectPolicy(version uint32, deny uint16) {
 	network.t.Helper()
 	if p := network.policy(); p.Version != version || p.Deny != deny {
-		network.t.Errorf("policy %d with deny %d is in force; want %d with %d", p.Version, p.Deny, version, deny)
+		network.t.Errorf("got policy %d with deny %d, want %d with %d", p.Version, p.Deny, version, deny)
 	}
 }
 

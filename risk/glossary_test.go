@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A reader who finds one of these words in an answer must find it in the glossary too.
-func TestGlossaryExplainsTheWordsOfAnswers(t *testing.T) {
+// The glossary must explain every keyword that can appear in the response to a check.
+func TestGlossaryExplainsAnswerKeywords(t *testing.T) {
 	page, err := os.ReadFile("../docs/glossary.md")
 	if err != nil {
 		t.Fatal(err)

@@ -5,31 +5,31 @@ import (
 	"slices"
 )
 
-// ReplaceHubKeys gives the hub new keys if it has lost so many that it can no longer sign commands.
-// The operators of all nodes with a vote must agree, each with the key that signs the checkpoints
-// of its node. Only the nodes of one institution, normally the hub, may be missing. The nodes that
-// agree must always be a majority.
+// ReplaceHubKeys installs new keys for the hub after it has lost too many keys to sign commands.
+// The operator of every voting node must consent, by signing with the node's checkpoint key. The
+// nodes of a single institution, normally the hub, may be absent, as long as the consenting nodes
+// are a majority.
 //
-// The new keys sign the command. Their number must reach the founding threshold (the number of hub
-// keys that was set when the network was founded).
+// The command itself is signed with the new keys. It needs the number of hub signatures that was
+// set when the network was founded.
 //
 //	i64 until | keys | u8 n { ended key 16 } | u8 n { absent node 16 } |
 //	u8 n { node 16 | signature 64 }
 type ReplaceHubKeys struct {
-	Until   int64 // end of the time in which the consent is valid
+	Until   int64 // when the consent expires
 	Keys    []PublicKey
-	Ended   []ID // all keys that the hub has now
-	Absent  []ID // nodes that have not agreed; all belong to one institution
+	Ended   []ID // the hub's current keys, which are all retired
+	Absent  []ID // nodes without consent; all of one institution
 	Consent []Consent
 }
 
-// Consent is the signature of one node under the change.
+// Consent is one node's signature on a [ReplaceHubKeys].
 type Consent struct {
 	Node      ID
 	Signature [ed25519.SignatureSize]byte
 }
 
-// The limits of such a change.
+// Limits of [ReplaceHubKeys].
 const (
 	// MaxConsentMillis is the longest time for which the consent can be valid.
 	MaxConsentMillis = 7 * MaxNotAfterMillis
@@ -87,14 +87,15 @@ func (r *reader) ids(limit int) []ID {
 	return ids
 }
 
-// ConsentBytes returns the bytes that a node's key signs to agree to the change in a network.
+// ConsentBytes returns the bytes that a node signs to consent to the replacement in the given
+// network.
 func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 	return p.appendSignedPart(append([]byte(domainHubKeys), network[:]...))
 }
 
-// verifyConsent verifies the consent of the nodes. It is called when the signatures of the command
-// are verified. If it were called later, anybody could invent keys and sign with them, and the
-// refused command would become a leaf in the hub's name.
+// verifyConsent verifies the nodes' consent. It must run together with the verification of the
+// command's signatures. Otherwise anybody could sign with made-up keys, and the refused command
+// would be recorded in the ledger under the hub's name.
 func (s *step) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
 	var voters []ID
@@ -128,8 +129,8 @@ func (s *step) verifyConsent(p *ReplaceHubKeys) error {
 	return nil
 }
 
-// loadVoter reads a node. It refuses a node that has no vote or is in named already.
-func (s *step) loadVoter(id ID, named []ID) (*PutNode, error) {
+// loadVoter reads a node. It refuses a node that is not a voter or is already in seen.
+func (s *step) loadVoter(id ID, seen []ID) (*PutNode, error) {
 	raw, err := s.Record((&PutNode{Node: id}).key())
 	if err != nil {
 		return nil, err
@@ -143,14 +144,14 @@ func (s *step) loadVoter(id ID, named []ID) (*PutNode, error) {
 		return nil, err
 	case node.Suffrage != Voter:
 		return nil, refuse(BadField, "node", "%s has no vote; leave it out", node.Name)
-	case slices.Contains(named, id):
+	case slices.Contains(seen, id):
 		return nil, refuse(BadField, "node", "%s is named twice", node.Name)
 	}
 	return node, nil
 }
 
-// findNewHubKey returns the key of a signer if the command introduces it as a key of the hub. The
-// state does not have such a key yet.
+// findNewHubKey returns the signer's key if the command introduces it as a new hub key, and nil
+// otherwise. A new key is not in the state yet.
 func (s *step) findNewHubKey(signer Signer) *AuthorKey {
 	p, ok := s.cmd.Params.(*ReplaceHubKeys)
 	if !ok || signer.Reporter != s.net.Hub {
@@ -183,11 +184,11 @@ func (p *ReplaceHubKeys) apply(s *step) error {
 	if err := s.refuseKnownKeys(p.Keys); err != nil {
 		return err
 	}
-	ended, err := s.endedHubKeys(hub, p.Ended)
+	retiring, err := s.loadKeysToRetire(hub, p.Ended)
 	if err != nil {
 		return err
 	}
-	for _, key := range ended {
+	for _, key := range retiring {
 		previous := key.appendTo(nil)
 		key.RetiredAt = s.now
 		if err := s.save(previous, key); err != nil {
@@ -205,22 +206,22 @@ func (p *ReplaceHubKeys) apply(s *step) error {
 
 func (s *step) refuseKnownKeys(keys []PublicKey) error {
 	for _, key := range keys {
-		known, _, err := s.authorKey(s.net.Hub, key.ID())
+		existing, _, err := s.authorKey(s.net.Hub, key.ID())
 		if err != nil {
 			return err
 		}
-		if known != nil {
+		if existing != nil {
 			return refuse(AlreadyExists, "keys", "key %s is or was in use; make a new one", key.ID())
 		}
 	}
 	return refuseDuplicates(keys)
 }
 
-// endedHubKeys reads the keys that end. They must be all keys that the hub has, because somebody
-// who has stolen some of them must not be able to use the remaining keys.
-func (s *step) endedHubKeys(hub *Institution, ids []ID) ([]*AuthorKey, error) {
+// loadKeysToRetire reads the hub keys with the given ids. The ids must cover all of the hub's
+// current keys, because any of those keys may have been stolen.
+func (s *step) loadKeysToRetire(hub *Institution, ids []ID) ([]*AuthorKey, error) {
 	var keys []*AuthorKey
-	inUse := 0
+	activeCount := 0
 	for i, id := range ids {
 		key, _, err := s.authorKey(hub.Reporter, id)
 		switch {
@@ -229,12 +230,12 @@ func (s *step) endedHubKeys(hub *Institution, ids []ID) ([]*AuthorKey, error) {
 		case key == nil || !key.InUse(s.now) || slices.Contains(ids[:i], id):
 			return nil, refuse(BadField, "ended", "the hub does not have key %s now; make the request again", id)
 		case key.RetiredAt == 0:
-			inUse++
+			activeCount++
 		}
 		keys = append(keys, key)
 	}
-	if inUse != int(hub.Keys) {
-		return nil, refuse(BadField, "ended", "the hub has %d keys, and %d of them are named; make the request again", hub.Keys, inUse)
+	if activeCount != int(hub.Keys) {
+		return nil, refuse(BadField, "ended", "the hub has %d keys, and %d of them are named; make the request again", hub.Keys, activeCount)
 	}
 	return keys, nil
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// newNetworkWithVoters returns a network with five voters, two of them the hub's, and a node
-// without a vote. It also returns the keys of all six nodes.
+// newNetworkWithVoters returns a network with five voters and one non-voter, and the keys of all
+// six nodes. Two of the voters belong to the hub.
 func newNetworkWithVoters(t *testing.T) (*testNetwork, []ed25519.PrivateKey) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
@@ -24,13 +24,13 @@ func newNetworkWithVoters(t *testing.T) (*testNetwork, []ed25519.PrivateKey) {
 	return network, keys
 }
 
-// newHubKeys returns an actor for the hub that signs with the new keys.
-func newHubKeys() actor {
+// hubWithNewKeys returns an actor for the hub that signs with the new keys.
+func hubWithNewKeys() actor {
 	return actor{id: hub.id, keys: []ed25519.PrivateKey{keyNamed("spare 1"), keyNamed("spare 2"), keyNamed("spare 3")}}
 }
 
 func newReplacement(network *testNetwork) *ReplaceHubKeys {
-	p := &ReplaceHubKeys{Until: network.now + day, Keys: newHubKeys().publics(), Absent: []ID{nodeNumber(0, 0).Node, nodeNumber(1, 0).Node}}
+	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publics(), Absent: []ID{nodeNumber(0, 0).Node, nodeNumber(1, 0).Node}}
 	for _, key := range hub.publics() {
 		p.Ended = append(p.Ended, key.ID())
 	}
@@ -50,13 +50,13 @@ func TestNodesCanReplaceTheHubKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	newHub := newHubKeys()
+	newHub := hubWithNewKeys()
 	network.mustRefuse(network.command(newHub, 2, &OpenEpoch{Epoch: 2, Commitment: Hash{2}}), nil, UnknownKey)
 	network.mustAccept(network.command(newHub, 2, newReplacement(network).addConsent(networkRecord.ID, keys, 2, 3, 4)), nil)
 	network.mustRefuse(network.command(hub, 2, &OpenEpoch{Epoch: 2, Commitment: Hash{2}}), nil, KeyRetired)
 	network.mustAccept(network.command(newHub, 2, &OpenEpoch{Epoch: 2, Commitment: Hash{2}}), nil)
 	if inst, err := LoadInstitution(network.state, hub.id); err != nil || inst.Keys != 3 {
-		t.Fatalf("the hub has %+v, %v", inst, err)
+		t.Fatalf("got hub %+v, %v; want 3 keys", inst, err)
 	}
 }
 
@@ -109,7 +109,7 @@ func TestInvalidReplacementOfHubKeysIsRefused(t *testing.T) {
 			}
 			before, p := network.state.clone(), newReplacement(network)
 			c.change(network, p, keys, networkRecord.ID)
-			res := network.mustRefuse(network.command(newHubKeys(), 2, p), nil, c.want)
+			res := network.mustRefuse(network.command(hubWithNewKeys(), 2, p), nil, c.want)
 			if res.Leaf && len(p.Consent) < 3 || !res.Leaf && network.state.digest() != before.digest() {
 				t.Errorf("the refused command left a leaf (%t) or changed the state", res.Leaf)
 			}
@@ -117,7 +117,7 @@ func TestInvalidReplacementOfHubKeysIsRefused(t *testing.T) {
 	}
 }
 
-// If the hub has most of the voters, the operators of the other nodes cannot replace its keys.
+// If the hub runs most of the voters, the other operators cannot replace the hub's keys alone.
 func TestMinorityOfNodesCannotReplaceTheHubKeys(t *testing.T) {
 	network, keys := newNetworkWithVoters(t)
 	for _, i := range []int{3, 4} {
@@ -127,10 +127,10 @@ func TestMinorityOfNodesCannotReplaceTheHubKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	network.mustRefuse(network.command(newHubKeys(), 2, newReplacement(network).addConsent(networkRecord.ID, keys, 2)), nil, NeedsCosigner)
+	network.mustRefuse(network.command(hubWithNewKeys(), 2, newReplacement(network).addConsent(networkRecord.ID, keys, 2)), nil, NeedsCosigner)
 	p := newReplacement(network)
 	p.Absent = nil
-	network.mustAccept(network.command(newHubKeys(), 2, p.addConsent(networkRecord.ID, keys, 0, 1, 2)), nil)
+	network.mustAccept(network.command(hubWithNewKeys(), 2, p.addConsent(networkRecord.ID, keys, 0, 1, 2)), nil)
 }
 
 func TestSuspensionCanBeUndoneForADay(t *testing.T) {
@@ -162,8 +162,8 @@ func TestSuspensionCanBeUndoneForADay(t *testing.T) {
 	}
 }
 
-// newReplacementForOneNode returns a replacement of the hub keys for a network of one node, with
-// the consent of this node.
+// newReplacementForOneNode returns a ReplaceHubKeys command for a single-node network, with that
+// node's consent.
 func newReplacementForOneNode(network *testNetwork) *ReplaceHubKeys {
 	if node := nodeNumber(0, Voter); network.state.records[string(node.key())] == nil {
 		network.mustAccept(network.command(hub, 1, node), nil)

@@ -2,8 +2,7 @@ package risk
 
 import "time"
 
-// ImportPause is the longest time between two commands of one import. The ledger does not mark
-// where an import ends, so a longer pause means that the next command belongs to another import.
-// The time is short, because an [Undo] of a wrong import must not take back the next import of the
-// same reporter, which may be right.
+// ImportPause is the maximum gap between two commands of the same import. The ledger does not mark
+// the end of an import, so a longer gap is taken to start a new import. The gap is short so that an
+// [Undo] of a bad import does not also revert the reporter's next import.
 const ImportPause = 2 * time.Second

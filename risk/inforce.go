@@ -4,19 +4,20 @@ import "encoding/binary"
 
 // Offsets of two fields in a listing's record; see [Listing].
 const (
-	listingExpiryAt = 16 + itemBytes - 1 - len(Hash{}) - 2*8
-	listingStateAt  = 16 + itemBytes - 1 + ItemIDBytes + 2
+	listingExpiryOffset = 16 + itemBytes - 1 - len(Hash{}) - 2*8
+	listingStateOffset  = 16 + itemBytes - 1 + ItemIDBytes + 2
 )
 
-// InForceUntil returns the time, in milliseconds, at which a listing stops being in force if nobody
-// changes it. It returns 0 if the listing is not in force at any time; see [Listing.ActiveAt]. It
-// decodes only two fields of the record, so that callers can count millions of listings.
+// InForceUntil returns the Unix time in milliseconds at which the listing will stop counting in
+// payment checks. It returns 0 if the listing's state rules out counting at all; see
+// [Listing.ActiveAt]. It decodes only two fields of the record, so that callers can scan millions
+// of listings.
 func InForceUntil(record []byte) int64 {
 	if len(record) < listingBytes {
 		return 0
 	}
-	l := Listing{State: ListingState(record[listingStateAt])}
-	l.Item.Expiry = int64(binary.BigEndian.Uint64(record[listingExpiryAt:]))
+	l := Listing{State: ListingState(record[listingStateOffset])}
+	l.Item.Expiry = int64(binary.BigEndian.Uint64(record[listingExpiryOffset:]))
 	if !l.ActiveAt(l.Item.Expiry - 1) {
 		return 0
 	}
@@ -28,5 +29,5 @@ func ReadRevision(record []byte) ItemID {
 	if len(record) < listingBytes {
 		return ItemID{}
 	}
-	return ReadItemID(record[listingStateAt-2-ItemIDBytes:])
+	return ReadItemID(record[listingStateOffset-2-ItemIDBytes:])
 }

@@ -7,9 +7,9 @@ func TestInForceUntilAgreesWithActiveAt(t *testing.T) {
 		network, id, _ := newWorldInState(t, state)
 		l := network.listing(id)
 		until := InForceUntil(l.appendTo(nil))
-		for _, at := range []int64{network.now, l.Item.Expiry - 1, l.Item.Expiry} {
-			if (at < until) != l.ActiveAt(at) {
-				t.Errorf("%s, %d ms before its expiry: in force until %d, and ActiveAt says %v", state, l.Item.Expiry-at, until, l.ActiveAt(at))
+		for _, now := range []int64{network.now, l.Item.Expiry - 1, l.Item.Expiry} {
+			if (now < until) != l.ActiveAt(now) {
+				t.Errorf("%s, %d ms before its expiry: in force until %d, and ActiveAt says %v", state, l.Item.Expiry-now, until, l.ActiveAt(now))
 			}
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"unicode"
 )
 
-// InstitutionCodes is the directory of institution codes. Such a code is the part before the slash
-// in the identifier of a merchant, terminal or store, and names the bank in the identifier of an
-// account. The directory has codes and names, and no reporting ids. Its entries are in the order of
-// their codes.
+// InstitutionCodes is the directory of institution codes, sorted by code. In a merchant, terminal
+// or store identifier, the code is the part before the slash. In an account identifier, the code
+// identifies the bank. The directory does not contain the pseudonyms under which institutions
+// report.
 //
 //	key j | as in [SetInstitutionCodes]
 type InstitutionCodes struct {
@@ -19,22 +19,22 @@ type InstitutionCodes struct {
 	List   []InstitutionCode
 }
 
-// InstitutionCode is one institution of the directory. The first name is its code, under which new
-// listings are made. Checks look for listings under all of its names.
+// InstitutionCode is one entry of the directory. Names[0] is the institution's code, which is used
+// for new listings. Payment checks look up listings under all of the names.
 type InstitutionCode struct {
 	Kinds KindSet // the kinds of identifiers that begin with its codes
 	Names []InstitutionName
 }
 
-// InstitutionName is a code or a name in any script, in its normalised form. After a name is
-// retired, imports warn about it, and checks still look it up for some time; see
-// [InstitutionName.AskedAt]. If the first name is retired, so is the whole institution.
+// InstitutionName is a normalised code or name, in any script. Imports warn about a retired name,
+// but checks still look it up for a while; see [InstitutionName.AskedAt]. Retiring an entry's first
+// name retires the whole institution.
 type InstitutionName struct {
 	Name      string
 	RetiredAt int64 // zero while it is in use
 }
 
-// KindSet is a set of kinds. It has the bit 1<<kind for each of them.
+// KindSet is a bit set of identifier kinds, indexed by Kind.
 type KindSet uint32
 
 // KindsWithCodes are the kinds whose identifiers begin with an institution's code.
@@ -43,18 +43,17 @@ const KindsWithCodes KindSet = 1<<KindMerchant | 1<<KindTerminal | 1<<KindStore 
 // Has reports whether a kind is in the set.
 func (s KindSet) Has(kind Kind) bool { return s>>kind&1 == 1 }
 
-// The limits of the directory. Every node and every client keeps it in memory, and a check looks up
-// an identifier under each name of its institution.
+// Limits of the directory. They are needed because every node and client keeps the directory in
+// memory, and a check does one lookup per name of the institution.
 const (
 	MaxInstitutionNames      = 12
 	MaxInstitutionNameBytes  = 64
 	MaxInstitutionCodesBytes = 256 << 10
 )
 
-// SetInstitutionCodes changes the directory. Each entry of the change replaces the entry of the
-// directory with the same code, or removes it if the new entry has no kinds. The version must be
-// the next one. So if two operators change the directory at the same time, the second change is
-// refused.
+// SetInstitutionCodes changes the directory. Each entry in Change replaces the existing entry with
+// the same code. An entry without kinds removes the existing entry. Change.Version must be the
+// current version plus one, so the second of two concurrent changes is refused.
 //
 //	u32 version | bool closed | u16 n { u32 kinds | u8 n { text name | i64 retired } }
 type SetInstitutionCodes struct{ Change InstitutionCodes }
@@ -99,14 +98,14 @@ func (c *InstitutionCodes) read(r *reader) {
 // Code returns the code of the institution, which is its first name.
 func (i *InstitutionCode) Code() string { return i.Names[0].Name }
 
-// AskedAt reports whether checks must look up the name at a time. A listing under a retired name
-// can be in force for up to [MaxListingMillis] after the name was retired.
+// AskedAt reports whether checks must still look up the name at time now. A listing under a retired
+// name can be in force for up to [MaxListingMillis] after the retirement.
 func (n *InstitutionName) AskedAt(now int64) bool {
 	return n.RetiredAt == 0 || now < n.RetiredAt+MaxListingMillis
 }
 
-// Find returns the index of the institution that has this name for one of the kinds, or -1 if there
-// is none.
+// Find returns the index of the entry that has the given name and at least one of the given kinds,
+// or -1 if there is none.
 func (c *InstitutionCodes) Find(kinds KindSet, name string) int {
 	return slices.IndexFunc(c.List, func(i InstitutionCode) bool {
 		return i.Kinds&kinds != 0 && slices.ContainsFunc(i.Names, func(n InstitutionName) bool { return n.Name == name })
@@ -125,8 +124,8 @@ func (c *InstitutionCodes) Check() error {
 			return refuse(BadField, "kinds", "of %s must be some of merchant, terminal, store and account", entry.Code())
 		}
 		for _, name := range entry.Names {
-			if fault := name.findFault(); fault != "" {
-				return refuse(BadField, "name", "%q %s", name.Name, fault)
+			if problem := name.describeProblem(); problem != "" {
+				return refuse(BadField, "name", "%q %s", name.Name, problem)
 			}
 			for _, other := range owners[name.Name] {
 				if other == entry {
@@ -142,9 +141,8 @@ func (c *InstitutionCodes) Check() error {
 	return nil
 }
 
-// findFault describes the fault of an invalid name, as the end of a sentence. It returns an empty
-// text for a valid name.
-func (n *InstitutionName) findFault() string {
+// describeProblem returns a phrase such as "is empty" for an invalid name, and "" for a valid name.
+func (n *InstitutionName) describeProblem() string {
 	switch {
 	case n.Name == "" || n.Name != strings.Trim(n.Name, " "):
 		return "is empty, or has space around it; give a code or a name"
@@ -156,18 +154,18 @@ func (n *InstitutionName) findFault() string {
 	return ""
 }
 
-// applyChange returns the changed directory. The receiver stays the same.
+// applyChange returns a copy of the directory with the change applied.
 func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCodes, error) {
 	next := &InstitutionCodes{Version: change.Version, Closed: change.Closed, List: slices.Clone(c.List)}
 	for _, entry := range change.List {
-		at, found := slices.BinarySearchFunc(next.List, entry.Code(), func(i InstitutionCode, code string) int { return strings.Compare(i.Code(), code) })
+		index, found := slices.BinarySearchFunc(next.List, entry.Code(), func(i InstitutionCode, code string) int { return strings.Compare(i.Code(), code) })
 		switch {
 		case entry.Kinds != 0 && found:
-			next.List[at] = entry
+			next.List[index] = entry
 		case entry.Kinds != 0:
-			next.List = slices.Insert(next.List, at, entry)
+			next.List = slices.Insert(next.List, index, entry)
 		case found:
-			next.List = slices.Delete(next.List, at, at+1)
+			next.List = slices.Delete(next.List, index, index+1)
 		default:
 			return nil, refuse(NotFound, "code", "no institution has the code %q; see institution code list", entry.Code())
 		}
@@ -182,8 +180,8 @@ func LoadInstitutionCodes(st State) (*InstitutionCodes, error) {
 	return c, err
 }
 
-// LoadInstitutionCodesVersion reads only the version of the directory. A client with this version
-// has the whole directory.
+// LoadInstitutionCodesVersion reads only the directory's version, so that a client can tell whether
+// its copy is up to date.
 func LoadInstitutionCodesVersion(st State) (uint32, error) {
 	raw, err := st.Record((*InstitutionCodes)(nil).key())
 	if err != nil || raw == nil {
@@ -194,7 +192,7 @@ func LoadInstitutionCodesVersion(st State) (uint32, error) {
 
 func (p *SetInstitutionCodes) apply(s *step) error {
 	previous := &InstitutionCodes{}
-	old, err := s.load(previous.key(), previous.read)
+	raw, err := s.load(previous.key(), previous.read)
 	switch {
 	case err != nil:
 		return err
@@ -211,5 +209,5 @@ func (p *SetInstitutionCodes) apply(s *step) error {
 		return err
 	}
 	s.keyringChanged = true // clients need the new names to find all listings
-	return s.save(old, next)
+	return s.save(raw, next)
 }

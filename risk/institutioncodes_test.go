@@ -48,7 +48,7 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 	network.mustAccept(network.directoryCommand(false, institutionCode(acquirers, "102")), nil)  // replaces the bank's entry
 	network.mustAccept(network.directoryCommand(true, institutionCode(banks, "103", "嘉联")), nil) // the same name, but for other kinds
 	if got := network.directory(); got != "102 | 103 嘉联 | 48021000 嘉联 JIALIAN" {
-		t.Errorf("the directory is %s", got)
+		t.Errorf("unexpected directory: %s", got)
 	}
 	for name, c := range map[string]struct {
 		change *Command
@@ -71,13 +71,13 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 	}
 	network.mustAccept(network.directoryCommand(true, institutionCode(0, "48021000")), nil)
 	if got := network.directory(); got != "102 | 103 嘉联" {
-		t.Errorf("the directory is %s", got)
+		t.Errorf("unexpected directory: %s", got)
 	}
 }
 
-// A query that was made before a change of the directory lacks the tokens for the new names. To
-// recognise such a query, a node compares the ledger size in the query with the size in the table
-// of scopes. So a change of the directory must update the size in this table.
+// A query built before a directory change lacks the tokens for the new names. A node detects a
+// stale query by comparing the query's ledger size with Scopes.Since. A directory change must
+// therefore update Scopes.Since.
 func TestChangeOfInstitutionCodesOutdatesKeyrings(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
@@ -87,20 +87,20 @@ func TestChangeOfInstitutionCodesOutdatesKeyrings(t *testing.T) {
 	}
 }
 
-func TestDirectoryOfInstitutionCodesHasAMaximumSize(t *testing.T) {
+func TestDirectorySizeIsLimited(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
-	for filledTimes := 0; ; filledTimes++ {
+	for batch := 0; ; batch++ {
 		var list []InstitutionCode
 		for i := range 60 {
-			list = append(list, institutionCode(KindsWithCodes, fmt.Sprintf("%060d", 100*filledTimes+i), fmt.Sprintf("%064d", 100*filledTimes+i), fmt.Sprintf("x%063d", 100*filledTimes+i)))
+			list = append(list, institutionCode(KindsWithCodes, fmt.Sprintf("%060d", 100*batch+i), fmt.Sprintf("%064d", 100*batch+i), fmt.Sprintf("x%063d", 100*batch+i)))
 		}
 		res := network.signAndApply(network.directoryCommand(false, list...), nil)
-		if res.Refusal == nil && filledTimes < 99 {
+		if res.Refusal == nil && batch < 99 {
 			continue
 		}
-		if refusalKindOf(res) != TooMany || filledTimes < 10 {
-			t.Errorf("after %d entries: %v", 60*filledTimes, res.Refusal)
+		if refusalKindOf(res) != TooMany || batch < 10 {
+			t.Errorf("after %d entries: %v", 60*batch, res.Refusal)
 		}
 		return
 	}
@@ -108,11 +108,11 @@ func TestDirectoryOfInstitutionCodesHasAMaximumSize(t *testing.T) {
 
 func TestRetiredNameIsLookedUpWhileItsListingsCanBeCurrent(t *testing.T) {
 	for _, c := range []struct {
-		retired, now int64
-		asked        bool
+		retiredAt, now int64
+		wantLookup     bool
 	}{{0, foundingTime, true}, {foundingTime, foundingTime, true}, {foundingTime, foundingTime + MaxListingMillis - 1, true}, {foundingTime, foundingTime + MaxListingMillis, false}} {
-		if n := (InstitutionName{Name: "1", RetiredAt: c.retired}); n.AskedAt(c.now) != c.asked {
-			t.Errorf("retired at %d, asked at %d: %t", c.retired, c.now, !c.asked)
+		if n := (InstitutionName{Name: "1", RetiredAt: c.retiredAt}); n.AskedAt(c.now) != c.wantLookup {
+			t.Errorf("retired at %d: AskedAt(%d) = %t, want the opposite", c.retiredAt, c.now, !c.wantLookup)
 		}
 	}
 }

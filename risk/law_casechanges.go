@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// If a command lifts, suspends, resumes, extends or revises one listing of a case, it changes all
-// listings of the case in the same way. Reports of measures taken also count for all of them. There
-// are two exceptions: [step.leaveCase] ends a single listing, and so does a newer report that omits
-// an identifier; see law_cases.go.
+// A case is the group of listings created by one report. If a command lifts, suspends, resumes,
+// extends or revises one listing of a case, the other listings change in the same way. Feedback on
+// measures taken also applies to the whole case. A single listing can end in only two ways: through
+// [step.leaveCase], or because a newer report omits its identifier (see law_cases.go).
 
-// loadMember reads a listing of a case. It must exist, because the listings of a case are removed
-// together.
+// loadMember reads a listing of a case. A missing record is an error, because the listings of a
+// case are always removed together.
 func (s *step) loadMember(id ListingID) (*Listing, []byte, error) {
 	l := &Listing{ID: id}
 	raw, err := s.load(l.key(), l.read)
@@ -54,81 +54,81 @@ func (s *step) reserveChangesFor(n int) error {
 }
 
 // updateOthers copies the shared fields of a changed listing to the other listings of its case. If
-// contentItem is not zero, the body of that item also replaces their content; see [Case.Says].
-func (s *step) updateOthers(changed *Listing, contentItem ItemID) error {
+// overrideID is not zero, the body of that item also overrides their content; see [Case.Says].
+func (s *step) updateOthers(changed *Listing, overrideID ItemID) error {
 	for _, m := range changed.others() {
 		l, raw, err := s.loadMember(m.Listing)
 		if err != nil {
 			return err
 		}
-		due := l.purgeAt()
-		if l.copyShared(changed); contentItem != (ItemID{}) {
-			l.Case.Says = contentItem
+		oldPurgeAt := l.purgeAt()
+		if l.copyShared(changed); overrideID != (ItemID{}) {
+			l.Case.Says = overrideID
 		}
-		if err := s.saveListing(l, raw, due); err != nil {
+		if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// leaveCase ends one listing of a case, for example if a phone now belongs to somebody else. The
-// other listings stay. If the body of the ended listing has replaced their content, their own
-// bodies apply again.
+// leaveCase ends one listing of a case and keeps the others, for example when a phone number has a
+// new owner. If the ended listing's body overrode the content of the others, the override is
+// removed.
 func (s *step) leaveCase(l *Listing, raw []byte) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
-	rest, body := l.others(), l.Rev
+	remaining, endedBodyID := l.others(), l.Rev
 	l.setMembers(nil)
 	if err := s.endListing(l, raw, LiftWithdrawn); err != nil {
 		return err
 	}
-	for _, m := range rest {
+	for _, m := range remaining {
 		other, raw, err := s.loadMember(m.Listing)
 		if err != nil {
 			return err
 		}
-		contentItem := other.Speaker()
-		due := other.purgeAt()
-		if other.setMembers(rest); contentItem != body && len(rest) > 1 {
-			other.Case.Says = contentItem
+		overrideID := other.Speaker()
+		oldPurgeAt := other.purgeAt()
+		if other.setMembers(remaining); overrideID != endedBodyID && len(remaining) > 1 {
+			other.Case.Says = overrideID
 		}
-		if err := s.saveListing(other, raw, due); err != nil {
+		if err := s.saveListing(other, raw, oldPurgeAt); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// effectiveBody returns the content that applies to a listing: its own body, or the body of
-// [Listing.Speaker]. The result is erased if a replay lacks one of them.
+// effectiveBody returns the listing's body, merged with the overriding body if there is one; see
+// [Listing.Speaker]. If a replay lacks either body, the result is an erased body.
 func (s *step) effectiveBody(l *Listing) (Body, error) {
 	ownBody, err := s.Body(l.Rev)
-	speaker := l.Speaker()
-	if err != nil || ownBody.Erased() || speaker == (ItemID{}) {
+	overrideID := l.Speaker()
+	if err != nil || ownBody.Erased() || overrideID == (ItemID{}) {
 		return ownBody, err
 	}
-	otherBody, err := s.Body(speaker)
-	if err != nil || otherBody.Erased() {
-		return otherBody, err
+	overrideBody, err := s.Body(overrideID)
+	if err != nil || overrideBody.Erased() {
+		return overrideBody, err
 	}
 	ownContent, err := DecodeListingBody(ownBody.Data)
 	if err != nil {
 		return Body{}, err
 	}
-	otherContent, err := DecodeListingBody(otherBody.Data)
+	overrideContent, err := DecodeListingBody(overrideBody.Data)
 	if err != nil {
 		return Body{}, err
 	}
-	ownBody.Data, err = otherContent.For(ownContent).Encode()
+	ownBody.Data, err = overrideContent.For(ownContent).Encode()
 	return ownBody, err
 }
 
-// removeCase removes a listing after its retention, together with the other listings of its case,
-// because one can use the body of another. The records of measures taken are removed first.
-// RemovalsLeft is the number of such records that the command can still remove. If there are more,
-// removeCase returns false, and a later command continues.
+// removeCase removes a listing whose retention period is over. It also removes the other listings
+// of the case, because they may share a body. Their feedback records are removed first, and
+// *removalsLeft limits how many. If the limit is reached, removeCase returns false and a later
+// command continues the work.
 func (s *step) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
 	listings := []storedListing{{l, raw}}
 	for _, m := range l.others() {

@@ -2,36 +2,35 @@ package risk
 
 import "slices"
 
-// A report can name several identifiers of one case, such as a merchant and the phone of its owner.
-// Each is an item of the command: the first item has the operation [ItemPublish], and the following
-// items have [ItemAlso]. These items are accepted or refused together, and count as one report.
+// A report can contain several identifiers, such as a merchant and its owner's phone. Their
+// listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
+// and the rest are [ItemAlso]. The items are accepted or refused together, and count as one report.
 //
-// A report continues a current case if it names all identifiers of the case, or if the case has all
-// identifiers of the report. New identifiers join the case, even if they had a listing of their
-// own. If a newer report omits an identifier, the listing of this identifier is withdrawn. If the
-// report is not newer than the case, the listing stays, because one list can have two records of a
-// merchant, each with other identifiers. If a report joins several cases, only one listing of each
-// identifier is left. A report without [ItemAlso] items withdraws nothing, but changes the whole
-// case; see [step.updateOthers].
+// A report continues a current case if the identifiers of either are a subset of the other's. New
+// identifiers then join the case, even if they were listed separately before. If the report omits
+// an identifier and is newer than the case, that identifier's listing is withdrawn. If the report
+// is not newer, the listing stays, because one source file can have two rows for a merchant with
+// different identifiers. If a report merges several cases, one listing per identifier remains. A
+// report with a single identifier withdraws nothing, but still changes the whole case; see
+// [step.updateOthers].
 //
-// Reports that only share some identifiers are separate cases, and each case has its own listing of
-// a shared identifier. So if a person has two merchants, each case ends by itself. If very many
-// cases share an identifier, such as the phone of an agency, newer cases get no listing of this
-// identifier, and its outcome is [Shared].
+// Reports that only partly overlap are separate cases, and a shared identifier is listed once per
+// case. So the cases of two merchants with the same owner end independently. If too many cases
+// share an identifier, such as an agency's phone, newer cases do not list it again, and its outcome
+// is [Shared].
 
 // reportPart is one identifier of a report.
 type reportPart struct {
 	id      ItemID
-	item    Item // the identifier, with the list, dates and so on of the report
+	item    Item // the identifier's item, with the report's shared fields
 	body    Body
 	key     ListingKey
 	current *Listing // the listing that the report continues; nil if none
 	record  []byte   // the stored record of current
-	outcome Outcome  // the outcome for this identifier
+	outcome Outcome
 }
 
-// countReportItems returns the number of items in the report that begins with the item with the
-// index firstItem.
+// countReportItems returns the number of items in the report that starts at index firstItem.
 func (s *step) countReportItems(firstItem int) int {
 	n := 1
 	if s.cmd.Items[firstItem].Op == ItemPublish {
@@ -45,8 +44,8 @@ func (s *step) countReportItems(firstItem int) int {
 // applyReport applies a report of several identifiers, and returns the outcome of each.
 func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 	bodies := s.entry.Signed.Bodies[firstID.Item:][:n]
-	if previous := s.recordedAt(int(firstID.Item)); previous.Status == Refused && slices.ContainsFunc(bodies, func(b Body) bool { return b.Erased() }) {
-		return slices.Repeat([]Outcome{previous}, n), nil
+	if recorded := s.recordedAt(int(firstID.Item)); recorded.Status == Refused && slices.ContainsFunc(bodies, func(b Body) bool { return b.Erased() }) {
+		return slices.Repeat([]Outcome{recorded}, n), nil
 	}
 	parts, err := s.readParts(firstID, n)
 	if err != nil {
@@ -61,28 +60,29 @@ func (s *step) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 		return nil, err
 	}
 	outcomes := make([]Outcome, n)
-	listed := parts[:0]
+	listedParts := parts[:0]
 	for _, p := range parts {
 		if outcomes[p.id.Item-firstID.Item] = p.outcome; p.outcome.Status != Shared {
-			listed = append(listed, p)
+			listedParts = append(listedParts, p)
 		}
 	}
-	if at := slices.IndexFunc(listed, func(p reportPart) bool { return p.current != nil }); at >= 0 {
-		err = s.continueCase(listed, &listed[at], s.recorded != nil)
-	} else if len(listed) > 0 {
-		err = s.createCase(listed)
+	if index := slices.IndexFunc(listedParts, func(p reportPart) bool { return p.current != nil }); index >= 0 {
+		err = s.continueCase(listedParts, &listedParts[index], s.recorded != nil)
+	} else if len(listedParts) > 0 {
+		err = s.createCase(listedParts)
 	}
-	for _, p := range listed {
+	for _, p := range listedParts {
 		outcomes[p.id.Item-firstID.Item] = p.outcome
 	}
 	return outcomes, err
 }
 
-// readParts validates a report as far as this is possible without its listings. Kind, scope and
-// commitment are read from each item. All other public fields are read only from the first item,
-// and apply to all identifiers. A case has at most one identifier of each kind. Otherwise a
-// reporter could report sixteen merchants as one case, and if all of them were wrong, it would
-// count as only one error.
+// readParts reads the n identifiers of a report, and does the validation that needs no stored
+// listings. Kind, scope and commitment come from each item. All other public fields come from the
+// first item.
+//
+// A case may have only one identifier of each kind. Otherwise a reporter could bundle sixteen
+// merchants into one case, and sixteen wrong listings would count as one error.
 func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	if n > MaxCase {
 		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCase)
@@ -92,11 +92,11 @@ func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 		p := &parts[i]
 		p.id = ItemID{Leaf: firstID.Leaf, Item: firstID.Item + uint16(i)}
 		p.item, p.body = s.cmd.Items[firstID.Item], s.entry.Signed.Bodies[p.id.Item]
-		public := &s.cmd.Items[p.id.Item]
-		if slices.ContainsFunc(parts[:i], func(o reportPart) bool { return o.item.Kind == public.Kind }) {
-			return nil, refuse(BadField, "items", "the report names two of kind %s; a case has one identifier of each kind", public.Kind)
+		item := &s.cmd.Items[p.id.Item]
+		if slices.ContainsFunc(parts[:i], func(o reportPart) bool { return o.item.Kind == item.Kind }) {
+			return nil, refuse(BadField, "items", "the report names two of kind %s; a case has one identifier of each kind", item.Kind)
 		}
-		p.item.Kind, p.item.Scope, p.item.Commitment = public.Kind, public.Scope, public.Commitment
+		p.item.Kind, p.item.Scope, p.item.Commitment = item.Kind, item.Scope, item.Commitment
 		if err := s.validatePublication(&p.item); err != nil {
 			return nil, err
 		}
@@ -114,10 +114,10 @@ func (s *step) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	return parts, nil
 }
 
-// createCase saves the listings of a new case. It adds one to the reporter's number of reports,
-// unless the case is copied from the list of somebody else.
+// createCase saves the listings of a new case. It increments the reporter's report count, unless
+// the case was copied from another source.
 func (s *step) createCase(parts []reportPart) error {
-	members := membersOf(parts)
+	members := partsToMembers(parts)
 	for i := range parts {
 		l := &Listing{State: Active, ChangedAt: s.now}
 		if err := s.createPart(&parts[i], l, members); err != nil {
@@ -130,8 +130,8 @@ func (s *step) createCase(parts []reportPart) error {
 	return nil
 }
 
-// membersOf returns the identifiers of a report as members of a case.
-func membersOf(parts []reportPart) []CaseMember {
+// partsToMembers returns the case members for the identifiers of a report.
+func partsToMembers(parts []reportPart) []CaseMember {
 	members := make([]CaseMember, len(parts))
 	for i, p := range parts {
 		if members[i] = (CaseMember{Listing: p.id, Kind: p.item.Kind}); p.current != nil {
@@ -141,8 +141,8 @@ func membersOf(parts []reportPart) []CaseMember {
 	return members
 }
 
-// createPart saves the new listing of one identifier. L already has the fields that all listings of
-// the case share.
+// createPart saves l as the new listing for one identifier. The caller must have set the fields
+// that all listings of the case share.
 func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error {
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
 	l.Case = &Case{Beside: p.outcome.Status == CreatedBeside}
@@ -161,26 +161,26 @@ func (s *step) createPart(p *reportPart, l *Listing, members []CaseMember) error
 	return s.Link(l.indexKey(p.key.Token), p.id)
 }
 
-// continueCase applies a report that continues current listings. Base is the first of these parts
-// that has a current listing.
+// continueCase applies a report that continues current listings. base is the first part that has a
+// current listing.
 func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
-	var caseListings []CaseMember // all listings of the cases that the report continues
-	cases, ownCases := 0, 0       // number of these cases, and how many are the reporter's own
+	var caseListings []CaseMember   // all listings of the cases that the report continues
+	caseCount, ownCaseCount := 0, 0 // own means that the origin is OriginOwn
 	for i := range parts {
 		if previous := parts[i].current; previous != nil {
 			s.recordSuspended(previous, parts[i].id)
 		}
 		if previous := parts[i].current; previous != nil && !hasMember(caseListings, previous.ID) {
 			caseListings = slices.Concat(caseListings, previous.members())
-			if cases++; previous.Item.Origin.Kind == OriginOwn {
-				ownCases++
+			if caseCount++; previous.Item.Origin.Kind == OriginOwn {
+				ownCaseCount++
 			}
 		}
 	}
-	members := membersOf(parts)
+	members := partsToMembers(parts)
 	omitted := slices.DeleteFunc(slices.Clone(caseListings), func(m CaseMember) bool { return hasMember(members, m.Listing) })
-	withdrawsOmitted := len(omitted) > 0 && (cases > 1 || base.item.SourceDate > base.current.Item.SourceDate)
-	isUnchanged := len(members)+len(omitted) == len(caseListings) && cases == 1 && !withdrawsOmitted
+	withdrawOmitted := len(omitted) > 0 && (caseCount > 1 || base.item.SourceDate > base.current.Item.SourceDate)
+	isUnchanged := len(members)+len(omitted) == len(caseListings) && caseCount == 1 && !withdrawOmitted
 	for i := 0; isUnchanged && i < len(parts); i++ {
 		var err error
 		if isUnchanged, err = s.hasSameContent(&parts[i], isReplay); err != nil {
@@ -198,7 +198,7 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 	if err != nil {
 		return err
 	}
-	shared := *base.current // has the fields that all listings of the case share
+	shared := *base.current // template for the fields that the case's listings share
 	shared.revise(&base.item, base.id, renewed, s.now)
 	s.startDelay(&shared, base.id)
 	for i := range parts {
@@ -214,14 +214,14 @@ func (s *step) continueCase(parts []reportPart, base *reportPart, isReplay bool)
 	if err := s.extendCauseRetention(&shared); err != nil {
 		return err
 	}
-	if !withdrawsOmitted {
+	if !withdrawOmitted {
 		members = slices.Concat(members, omitted)
 	}
 	if err := s.saveParts(parts, &shared, members, renewed); err != nil {
 		return err
 	}
-	s.countMerged(ownCases) // several reports have become one
-	return s.saveOmitted(omitted, &shared, members, withdrawsOmitted, parts[0].id)
+	s.countMerged(ownCaseCount) // several reports were merged into one
+	return s.saveOmitted(omitted, &shared, members, withdrawOmitted, parts[0].id)
 }
 
 func hasMember(members []CaseMember, id ListingID) bool {
@@ -240,8 +240,8 @@ func (s *step) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
 	return err == nil && sameContent(&p.current.Item, previous.Data, &p.item, p.body.Data), err
 }
 
-// renewsCase reports whether the report renews the case: it has a newer date, and a review of the
-// case was due. Otherwise the report only revises the case.
+// renewsCase reports whether the report renews the case rather than just revising it. A renewal
+// needs a newer date and a case that is due for review.
 func (s *step) renewsCase(base *reportPart, isReplay bool) (bool, error) {
 	if isReplay {
 		renewed := base.outcome.Status == WasRenewed
@@ -257,8 +257,8 @@ func (s *step) renewsCase(base *reportPart, isReplay bool) (bool, error) {
 	return s.renews(base.current, &base.item, previous)
 }
 
-// repeatCase handles a report that does not change the content of a case. The case may expire later
-// than before.
+// repeatCase handles a report that leaves the content of a case unchanged. Such a report can still
+// extend the expiry.
 func (s *step) repeatCase(parts []reportPart, base *reportPart, isReplay bool) error {
 	status := Unchanged
 	if base.current.extendedBy(&base.item) {
@@ -298,7 +298,7 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 		if err := s.replaceBody(l, p.id, p.body); err != nil {
 			return err
 		}
-		due := l.purgeAt()
+		oldPurgeAt := l.purgeAt()
 		s.countScope(l.Item.Scope, -1)
 		s.countScope(p.item.Scope, 1)
 		l.Item, l.Rev = p.item, p.id
@@ -306,7 +306,7 @@ func (s *step) saveParts(parts []reportPart, shared *Listing, members []CaseMemb
 		l.setMembers(members)
 		s.startDelay(l, p.id)
 		p.outcome = Outcome{Status: status, Target: l.ID}
-		if err := s.saveListing(l, p.record, due); err != nil {
+		if err := s.saveListing(l, p.record, oldPurgeAt); err != nil {
 			return err
 		}
 		if p.body.Erased() {
@@ -329,17 +329,16 @@ func (s *step) restoreLink(l *Listing, token Token) error {
 	return s.Link(key, l.ID)
 }
 
-// saveOmitted updates the listings of the case that the report does not name. If withdraws is true,
-// it ends these listings. Otherwise they stay, and the body of contentItem replaces their content;
-// see [Case.Says].
-func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraws bool, contentItem ItemID) error {
+// saveOmitted updates the listings of the case that the report omits. If withdraw is true, they
+// end. Otherwise they stay, and the body of overrideID overrides their content; see [Case.Says].
+func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraw bool, overrideID ItemID) error {
 	for _, m := range omitted {
 		l, raw, err := s.loadMember(m.Listing)
 		if err != nil {
 			return err
 		}
-		due := l.purgeAt()
-		if withdraws {
+		oldPurgeAt := l.purgeAt()
+		if withdraw {
 			if err := s.moveComplaint(l, members[0].Listing); err != nil {
 				return err
 			}
@@ -348,9 +347,9 @@ func (s *step) saveOmitted(omitted []CaseMember, shared *Listing, members []Case
 		} else {
 			l.setMembers(members)
 			l.copyShared(shared)
-			l.Case.Says = contentItem
+			l.Case.Says = overrideID
 		}
-		if err := s.saveListing(l, raw, due); err != nil {
+		if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 			return err
 		}
 	}

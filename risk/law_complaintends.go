@@ -1,12 +1,12 @@
 package risk
 
-// This file closes complaints whose listing has ended before anybody answered them. The listing was
-// lifted or undone, or it expired, or its reporter did not answer in time.
+// This file closes complaints whose listing ends before the complaint is decided. That happens if
+// the listing is lifted, is undone or expires, or if its reporter does not answer in time.
 
-// closeComplaintOf closes the complaint about a listing that is undone, or lifted without an answer to the
-// complaint. An undo or a lift by the reporter concedes the complaint. closeComplaintOf returns the changed
-// listing.
-func (s *step) closeComplaintOf(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
+// closeListingComplaint closes the open complaint about a listing that is being undone or lifted,
+// and returns the updated listing. An undo, or a lift by the reporter, counts as conceding the
+// complaint.
+func (s *step) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
 	if !l.Disputed() {
 		return l, raw, nil
 	}
@@ -14,8 +14,8 @@ func (s *step) closeComplaintOf(l *Listing, raw []byte, reason LiftReason) (*Lis
 		return l, raw, err
 	}
 	c := &Complaint{ID: l.Dispute.Complaint}
-	previous, err := s.load(c.key(), c.read)
-	if err != nil || previous == nil {
+	complaintRaw, err := s.load(c.key(), c.read)
+	if err != nil || complaintRaw == nil {
 		return l, raw, err
 	}
 	endState := Void
@@ -25,20 +25,20 @@ func (s *step) closeComplaintOf(l *Listing, raw []byte, reason LiftReason) (*Lis
 		endState = Conceded
 		s.countConcession(l, countComplaintErrors(Conceded, c.Ground, l.isUnansweredAt(s.now)), reason)
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
-	if err := s.saveCase(l, raw, due); err != nil {
+	if err := s.saveCase(l, raw, oldPurgeAt); err != nil {
 		return l, raw, err
 	}
-	if err := s.closeComplaint(c, previous, endState, s.now, ItemID{}); err != nil {
+	if err := s.closeComplaint(c, complaintRaw, endState, s.now, ItemID{}); err != nil {
 		return l, raw, err
 	}
 	return s.loadTarget(l.ID)
 }
 
-// reserveChangesTwice is [step.reserveChanges] for an item that changes the case twice. It refuses
-// the item if the command cannot make both changes, but counts only the first. The second change is
-// counted when it is made.
+// reserveChangesTwice is like [step.reserveChanges], but for an item that changes the case twice.
+// It requires capacity for both changes and reserves only the first. The second change reserves its
+// share later.
 func (s *step) reserveChangesTwice(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {
@@ -52,25 +52,25 @@ func (s *step) reserveChangesTwice(l *Listing) error {
 	return nil
 }
 
-// moveComplaint moves an open complaint to another listing of the case, because its own listing
-// leaves the case.
-func (s *step) moveComplaint(l *Listing, to ListingID) error {
+// moveComplaint reassigns an open complaint from l, which is leaving its case, to the listing
+// targetID.
+func (s *step) moveComplaint(l *Listing, targetID ListingID) error {
 	if !l.Disputed() {
 		return nil
 	}
 	c := &Complaint{ID: l.Dispute.Complaint}
-	previous, err := s.load(c.key(), c.read)
+	complaintRaw, err := s.load(c.key(), c.read)
 	l.setDeadlines(0, 0)
-	if err != nil || previous == nil || c.Listing != l.ID {
+	if err != nil || complaintRaw == nil || c.Listing != l.ID {
 		return err
 	}
-	c.Listing = to
-	return s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
+	c.Listing = targetID
+	return s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
 }
 
-// sweepComplaints closes complaints whose listing has ended, for example because the reporter did
-// not answer. It removes closed complaints after their retention. The advice of a listing does not
-// depend on this sweep, because checks read the deadlines in the listing.
+// sweepComplaints closes complaints whose listing has ended, and removes closed complaints after
+// their retention period. Payment checks do not depend on this sweep, because they read the
+// deadlines from the listing itself.
 func (s *step) sweepComplaints(now int64) error {
 	keys, err := s.Due(tableComplaint, now, MaxRemovals)
 	if err != nil {
@@ -78,11 +78,11 @@ func (s *step) sweepComplaints(now int64) error {
 	}
 	for _, key := range keys {
 		c := &Complaint{ID: ID(key[1:])}
-		previous, err := s.load(key, c.read)
+		complaintRaw, err := s.load(key, c.read)
 		if err == nil && c.State.Closed() {
-			err = s.Put(Change{Key: key, Old: previous, OldDue: c.Next})
+			err = s.Put(Change{Key: key, Old: complaintRaw, OldDue: c.Next})
 		} else if err == nil {
-			err = s.closeLapsed(c, previous, now)
+			err = s.closeLapsed(c, complaintRaw, now)
 		}
 		if err != nil {
 			return err
@@ -91,16 +91,16 @@ func (s *step) sweepComplaints(now int64) error {
 	return nil
 }
 
-// closeLapsed closes a complaint if its listing has ended. Otherwise it sets the time of the next
-// sweep.
-func (s *step) closeLapsed(c *Complaint, previous []byte, now int64) error {
+// closeLapsed closes a complaint if its listing has ended. Otherwise it schedules the complaint's
+// next sweep.
+func (s *step) closeLapsed(c *Complaint, complaintRaw []byte, now int64) error {
 	l, err := LoadListing(s, c.Listing)
 	if err != nil {
 		return err
 	}
 	switch {
 	case l == nil || l.Dispute.Complaint != c.ID || l.State.Terminal():
-		return s.closeComplaint(c, previous, Void, now, ItemID{})
+		return s.closeComplaint(c, complaintRaw, Void, now, ItemID{})
 	case c.Ends != 0 && l.endsByComplaint():
 		canAnswer, err := s.canAnswer(l.Reporter)
 		if canAnswer {
@@ -109,11 +109,11 @@ func (s *step) closeLapsed(c *Complaint, previous []byte, now int64) error {
 		if err != nil {
 			return err
 		}
-		return s.closeComplaint(c, previous, Lapsed, c.Ends, ItemID{})
+		return s.closeComplaint(c, complaintRaw, Lapsed, c.Ends, ItemID{})
 	case l.StateAt(now).Terminal():
-		return s.closeComplaint(c, previous, Void, l.Item.Expiry, ItemID{})
+		return s.closeComplaint(c, complaintRaw, Void, l.Item.Expiry, ItemID{})
 	}
-	due := c.Next // the listing now expires later
+	oldNext := c.Next // the listing was extended
 	c.Next = l.Item.Expiry
-	return s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: due, NewDue: c.Next})
+	return s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next})
 }

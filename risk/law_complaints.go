@@ -2,17 +2,18 @@ package risk
 
 import "slices"
 
-// complaintParty is a party of a complaint. Each act can be done by only one of them.
+// complaintParty is a party to a complaint. Each action in complaintTransitions is reserved for one
+// party.
 type complaintParty uint8
 
 const (
-	byReporter complaintParty = 1 + iota // of the listing
+	byReporter complaintParty = 1 + iota // the institution that reported the listing
 	byFiler                              // the institution that opened the complaint
-	byHub                                // an auditor must sign too if the listing is the hub's
+	byHub                                // needs an auditor's signature on the hub's own listings
 )
 
-// complaintTransitions has, for each act, the side that may do it, the states in which this is possible,
-// and the next state.
+// complaintTransitions defines, for each action, who may take it, in which states, and the
+// resulting state.
 var complaintTransitions = map[ComplaintAct]struct {
 	allowedParty complaintParty
 	fromStates   []ComplaintState
@@ -28,43 +29,43 @@ var complaintTransitions = map[ComplaintAct]struct {
 	Overturn:   {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
 }
 
-// countComplaintErrors returns the number of errors that the reporter gets when a complaint ends in
-// this state. A reporter that concedes early has the fewest errors, so that it does not pay to
-// ignore a complaint or to insist on a wrong listing. If the report was true until the subject
-// corrected the matter, there is one error less.
-func countComplaintErrors(end ComplaintState, ground Ground, isLate bool) uint64 {
-	errors := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[end]
-	if end == Conceded && isLate {
-		errors++
+// countComplaintErrors returns the number of errors charged to the reporter when a complaint ends
+// in the given state. Conceding early is cheapest, so that ignoring a complaint or insisting on a
+// wrong listing does not pay. If the report was true until the subject fixed the problem, one error
+// fewer is charged.
+func countComplaintErrors(endState ComplaintState, ground Ground, isLate bool) uint64 {
+	errorCount := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[endState]
+	if endState == Conceded && isLate {
+		errorCount++
 	}
-	if ground == Cured && errors > 0 {
-		errors--
+	if ground == Cured && errorCount > 0 {
+		errorCount--
 	}
-	return errors
+	return errorCount
 }
 
-// applyWithTexts applies a command that has an item with a sealed text for each complaint. It validates
-// only the length of these texts.
-func (s *step) applyWithTexts(n int, apply func(i int, words *Cause) (Outcome, error)) error {
+// applyWithTexts applies a command that covers n complaints and carries one encrypted text for
+// each. Only the length of the texts can be validated.
+func (s *step) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
 		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
 	}
 	return s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		if s.recorded != nil {
-			previous := s.recordedAt(int(id.Item))
-			if s.remains = previous.Left; previous.Status == Refused && body.Erased() {
-				return previous, nil
+			recorded := s.recordedAt(int(id.Item))
+			if s.remains = recorded.Left; recorded.Status == Refused && body.Erased() {
+				return recorded, nil
 			}
 		}
 		if len(body.Data) > MaxWordsBytes {
 			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxWordsBytes)
 		}
-		words := &Cause{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
-		out, err := apply(int(id.Item), words)
+		text := &Cause{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
+		out, err := apply(int(id.Item), text)
 		if err != nil {
 			return Outcome{}, err
 		}
-		if err := s.Put(Change{Key: words.key(), New: words.appendTo(nil), NewDue: words.Until}); err != nil || body.Erased() {
+		if err := s.Put(Change{Key: text.key(), New: text.appendTo(nil), NewDue: text.Until}); err != nil || body.Erased() {
 			return out, err
 		}
 		return out, s.KeepBody(id, body)
@@ -72,12 +73,12 @@ func (s *step) applyWithTexts(n int, apply func(i int, words *Cause) (Outcome, e
 }
 
 func (p *Complain) apply(s *step) error {
-	return s.applyWithTexts(len(p.Filings), func(i int, words *Cause) (Outcome, error) {
-		return s.fileComplaint(&p.Filings[i], words)
+	return s.applyWithTexts(len(p.Filings), func(i int, text *Cause) (Outcome, error) {
+		return s.fileComplaint(&p.Filings[i], text)
 	})
 }
 
-func (s *step) fileComplaint(f *Filing, words *Cause) (Outcome, error) {
+func (s *step) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
 	l, raw, err := s.loadTarget(f.Listing)
 	if err == nil {
 		err = s.validateFiling(l, f)
@@ -92,7 +93,7 @@ func (s *step) fileComplaint(f *Filing, words *Cause) (Outcome, error) {
 		return Outcome{}, err
 	}
 	c := &Complaint{ID: f.Complaint, Listing: l.ID, Reporter: l.Reporter, Filer: s.cmd.Author, Ground: f.Ground, State: Open, Seen: l.Revisions,
-		Steps: []ComplaintStep{{Words: words.ID, At: s.now}}}
+		Steps: []ComplaintStep{{Words: text.ID, At: s.now}}}
 	canAnswer, err := s.canAnswer(l.Reporter)
 	if err != nil {
 		return Outcome{}, err
@@ -135,15 +136,15 @@ func (s *step) validateFiling(l *Listing, f *Filing) error {
 	return nil
 }
 
-// MayComplain reports whether an institution can complain about a listing at a time, in
-// milliseconds. It returns nil if it can, and otherwise the refusal that the complaint would get.
-// It ignores the limit for open complaints of one institution.
-func MayComplain(st State, author ID, listing ListingID, at int64) error {
+// MayComplain returns nil if author could file a complaint about the listing at now, in Unix
+// milliseconds. Otherwise it returns the refusal that the complaint would get. It ignores the limit
+// on an institution's open complaints.
+func MayComplain(st State, author ID, listing ListingID, now int64) error {
 	net, err := LoadNetwork(st)
 	if err != nil || net == nil {
 		return err
 	}
-	s := &step{State: st, net: net, cmd: &Command{Author: author}, now: at}
+	s := &step{State: st, net: net, cmd: &Command{Author: author}, now: now}
 	l, _, err := s.loadTarget(listing)
 	if err != nil {
 		return err
@@ -151,10 +152,10 @@ func MayComplain(st State, author ID, listing ListingID, at int64) error {
 	return s.validateFiling(l, &Filing{Listing: listing, Complaint: ID{1}, Ground: WrongFacts})
 }
 
-// countFiled changes the number of open complaints of an institution. The number is limited,
-// because reporters could not answer a flood of complaints, and true listings would end. The limit
-// does not apply to the hub, which reviews a complaint before it opens it.
-func (s *step) countFiled(filer ID, change int) error {
+// countFiled adds delta to an institution's number of open complaints. The number is limited,
+// because a flood of complaints would go unanswered and so end correct listings. The hub is exempt,
+// because it reviews complaints before filing them.
+func (s *step) countFiled(filer ID, delta int) error {
 	if filer == s.net.Hub {
 		return nil
 	}
@@ -163,75 +164,75 @@ func (s *step) countFiled(filer ID, change int) error {
 	if err != nil {
 		return err
 	}
-	if change > 0 && f.Open >= MaxOpenComplaints {
+	if delta > 0 && f.Open >= MaxOpenComplaints {
 		return refuse(TooMany, "complaint", "%d complaints of your institution are open; wait for their end, or pass this one to the hub", f.Open)
 	}
-	f.Open = uint16(max(0, int(f.Open)+change))
+	f.Open = uint16(max(0, int(f.Open)+delta))
 	return s.save(raw, f)
 }
 
-// canAnswer reports whether a reporter may answer complaints. It must be in stage live.
+// canAnswer reports whether a reporter may answer complaints, which requires [StageLive].
 func (s *step) canAnswer(reporter ID) (bool, error) {
 	inst, err := LoadInstitution(s, reporter)
 	return inst != nil && inst.Stage == StageLive, err
 }
 
-// enterState computes the deadlines of a complaint's new state. It saves the complaint and all
+// enterState computes the deadlines for the complaint's new state, and saves the complaint and all
 // listings of the case.
-func (s *step) enterState(c *Complaint, previous []byte, l *Listing, raw []byte) error {
-	days, err := LoadClosedDays(s)
+func (s *step) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
+	holidays, err := LoadClosedDays(s)
 	if err != nil {
 		return err
 	}
-	due, previousDue := l.purgeAt(), c.Next
+	oldPurgeAt, oldNext := l.purgeAt(), c.Next
 	switch c.State {
 	case Open:
-		c.By = days.After(s.now, AnswerDays)
-		c.Ends = days.After(c.By, LateDays)
+		c.By = holidays.After(s.now, AnswerDays)
+		c.Ends = holidays.After(c.By, LateDays)
 	case Confirmed, Referred:
-		c.By, c.Ends = days.After(s.now, DecisionDays), 0
+		c.By, c.Ends = holidays.After(s.now, DecisionDays), 0
 	}
 	if c.Ends != 0 {
 		l.setDeadlines(c.By, c.Ends)
 		c.Next = c.Ends
 	} else {
-		l.setDeadlines(days.After(c.By, HubLateDays), 0)
+		l.setDeadlines(holidays.After(c.By, HubLateDays), 0)
 		c.Next = l.Item.Expiry
 	}
-	if err := s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: previousDue, NewDue: c.Next}); err != nil {
+	if err := s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next}); err != nil {
 		return err
 	}
-	return s.saveCase(l, raw, due)
+	return s.saveCase(l, raw, oldPurgeAt)
 }
 
 // saveCase saves a listing, and copies its shared fields to the other listings of the case.
-func (s *step) saveCase(l *Listing, raw []byte, due int64) error {
-	if err := s.saveListing(l, raw, due); err != nil {
+func (s *step) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error {
+	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
 	return s.updateOthers(l, ItemID{})
 }
 
 func (p *AnswerComplaints) apply(s *step) error {
-	return s.applyWithTexts(len(p.Answers), func(i int, words *Cause) (Outcome, error) {
-		return s.answerComplaint(&p.Answers[i], words)
+	return s.applyWithTexts(len(p.Answers), func(i int, text *Cause) (Outcome, error) {
+		return s.answerComplaint(&p.Answers[i], text)
 	})
 }
 
-func (s *step) answerComplaint(a *ComplaintAnswer, words *Cause) (Outcome, error) {
+func (s *step) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error) {
 	c := &Complaint{ID: a.Complaint}
-	previous, err := s.load(c.key(), c.read)
-	if err == nil && previous == nil {
+	complaintRaw, err := s.load(c.key(), c.read)
+	if err == nil && complaintRaw == nil {
 		err = refuse(NotFound, "complaint", "no complaint %s", a.Complaint)
 	}
 	if err == nil && a.Act == Share {
-		return s.shareWords(a, c, previous, words)
+		return s.shareTexts(a, c, complaintRaw, text)
 	}
 	if err != nil {
 		return Outcome{}, err
 	}
 	l, raw, err := s.loadTarget(c.Listing)
-	if refusal, gone := err.(*Error); gone && refusal.Kind == NotFound || err == nil && (l.StateAt(s.now).Terminal() || l.Dispute.Complaint != c.ID) {
+	if refusal, isRefusal := err.(*Error); isRefusal && refusal.Kind == NotFound || err == nil && (l.StateAt(s.now).Terminal() || l.Dispute.Complaint != c.ID) {
 		return Outcome{}, refuse(Ended, "complaint", "its listing %s has ended", c.Listing)
 	}
 	if err == nil {
@@ -246,30 +247,30 @@ func (s *step) answerComplaint(a *ComplaintAnswer, words *Cause) (Outcome, error
 	if err != nil {
 		return Outcome{}, err
 	}
-	c.Steps = append(c.Steps, ComplaintStep{Words: words.ID, Act: a.Act, At: s.now})
+	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: a.Act, At: s.now})
 	out := Outcome{Status: Noted, Target: l.ID}
 	switch late := l.isUnansweredAt(s.now); a.Act {
 	case Confirm:
 		c.State, c.Basis = Confirmed, a.Basis
-		return out, s.enterState(c, previous, l, raw)
+		return out, s.enterState(c, complaintRaw, l, raw)
 	case AskPapers, SendPapers:
-		return out, s.moveDeadlines(a.Act, c, previous, l, raw)
+		return out, s.moveDeadlines(a.Act, c, complaintRaw, l, raw)
 	default:
-		errors := countComplaintErrors(complaintTransitions[a.Act].toState, c.Ground, late)
-		words.Until = s.now + WordsDays*dayMillis
-		if err := s.closeComplaint(c, previous, complaintTransitions[a.Act].toState, s.now, words.ID); err != nil {
+		errorCount := countComplaintErrors(complaintTransitions[a.Act].toState, c.Ground, late)
+		text.Until = s.now + WordsDays*dayMillis
+		if err := s.closeComplaint(c, complaintRaw, complaintTransitions[a.Act].toState, s.now, text.ID); err != nil {
 			return out, err
 		}
-		return s.applyDecision(a, c, l, raw, errors)
+		return s.applyDecision(a, c, l, raw, errorCount)
 	}
 }
 
-// shareWords records that more keys can open the sealed texts of a complaint. The state stays the
-// same. So the texts can be shared at any time, and for [WordsDays] after the end of the complaint.
-func (s *step) shareWords(a *ComplaintAnswer, c *Complaint, previous []byte, words *Cause) (Outcome, error) {
+// shareTexts records that more keys can decrypt a complaint's texts. It does not change the
+// complaint's state, so it is allowed in every state, until [WordsDays] after the complaint ends.
+func (s *step) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
-		words.Until = c.Since() + WordsDays*dayMillis
+		text.Until = c.Since() + WordsDays*dayMillis
 	}
 	shares := 0
 	for _, step := range c.Steps {
@@ -282,38 +283,38 @@ func (s *step) shareWords(a *ComplaintAnswer, c *Complaint, previous []byte, wor
 		return Outcome{}, refuse(BadField, "act", "share has neither a basis nor advice")
 	case s.cmd.Author != c.Reporter && s.cmd.Author != c.Filer && !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "act", "only the reporter, the hub and the institution that opened the complaint can share its texts")
-	case closed && s.now >= words.Until:
+	case closed && s.now >= text.Until:
 		return Outcome{}, refuse(Ended, "complaint", "it has ended more than %d days ago, and its texts are destroyed", WordsDays)
 	case shares >= MaxShares || shares >= MaxShares-SharesOfHub && !s.isHub():
 		return Outcome{}, refuse(TooMany, "complaint", "its texts were shared %d times already; ask the hub", shares)
 	}
-	c.Steps = append(c.Steps, ComplaintStep{Words: words.ID, Act: Share, At: s.now})
-	return Outcome{Status: Noted, Target: c.Listing}, s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
+	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: Share, At: s.now})
+	return Outcome{Status: Noted, Target: c.Listing}, s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
 }
 
 // validateAnswer refuses an act that is not valid or not allowed by [complaintTransitions].
 func (s *step) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listing) error {
-	move, known := complaintTransitions[a.Act]
+	transition, known := complaintTransitions[a.Act]
 	state := c.StateAt(s.now)
 	canAnswer, err := s.canAnswer(l.Reporter)
 	if err != nil {
 		return err
 	}
 	if !canAnswer && (state == Open || state == MorePapers) {
-		state = Referred // the reporter may not answer any more
+		state = Referred // the reporter is no longer allowed to answer
 	}
 	switch {
 	case !known:
 		return refuse(BadField, "act", "must be one of concede … overturn")
-	case move.allowedParty == byReporter && s.cmd.Author != l.Reporter:
+	case transition.allowedParty == byReporter && s.cmd.Author != l.Reporter:
 		return refuse(NotPermitted, "act", "only the reporter of listing %s can %s", l.ID, a.Act)
-	case move.allowedParty == byFiler && s.cmd.Author != c.Filer:
+	case transition.allowedParty == byFiler && s.cmd.Author != c.Filer:
 		return refuse(NotPermitted, "act", "only the institution that opened the complaint can %s", a.Act)
-	case move.allowedParty == byHub && !s.isHub():
+	case transition.allowedParty == byHub && !s.isHub():
 		return refuse(NotPermitted, "act", "only the hub can %s", a.Act)
 	case state.Closed():
 		return refuse(Ended, "complaint", "it is %s", state)
-	case !slices.Contains(move.fromStates, state):
+	case !slices.Contains(transition.fromStates, state):
 		return refuse(BadField, "act", "this act is not possible while a complaint is %s; see risknet complaint show", state)
 	case a.Act == AskPapers && (c.Papers != 0 || s.now >= c.By):
 		return refuse(TooMany, "act", "papers can be requested only once, and only before the answer is late")
@@ -322,13 +323,14 @@ func (s *step) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listing) erro
 	case a.Act != Amend && a.AtMost != 0 || a.AtMost != 0 && (!a.AtMost.Valid() || a.AtMost == Deny):
 		return refuse(BadField, "at_most", "can be given only to amend a listing, and must be milder than deny")
 	}
-	if move.allowedParty != byHub || l.Reporter != s.net.Hub {
+	if transition.allowedParty != byHub || l.Reporter != s.net.Hub {
 		return nil
 	}
 	return s.requireAuditor()
 }
 
-// requireAuditor refuses a decision of the hub about its own listing if no auditor has signed it.
+// requireAuditor refuses the command unless a live auditor signed it. The hub needs that signature
+// to rule on its own listing.
 func (s *step) requireAuditor() error {
 	for _, signer := range s.cmd.Signers {
 		inst, err := LoadInstitution(s, signer.Reporter)
@@ -339,83 +341,83 @@ func (s *step) requireAuditor() error {
 	return refuse(NeedsCosigner, "signers", "the listing is the hub's own, so an auditor's key must sign the decision too")
 }
 
-// moveDeadlines moves the deadlines by the time that the filer has for its papers. If the papers come
-// early, it moves the deadlines back by the rest of this time.
-func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, previous []byte, l *Listing, raw []byte) error {
-	days, err := LoadClosedDays(s)
+// moveDeadlines postpones the deadlines by the time that the filer has to send papers. When the
+// papers arrive, it takes back the unused part of that time.
+func (s *step) moveDeadlines(act ComplaintAct, c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
+	holidays, err := LoadClosedDays(s)
 	if err != nil {
 		return err
 	}
-	due, previousDue := l.purgeAt(), c.Next
+	oldPurgeAt, oldNext := l.purgeAt(), c.Next
 	if c.State = MorePapers; act == AskPapers {
-		c.Papers = days.After(s.now, PapersDays)
+		c.Papers = holidays.After(s.now, PapersDays)
 		added := c.Papers - s.now
 		c.By, c.Ends = c.By+added, c.Ends+added
 	} else {
 		c.State = Open
-		rest := c.Papers - s.now
-		c.By, c.Ends, c.Papers = c.By-rest, c.Ends-rest, s.now
+		unused := c.Papers - s.now
+		c.By, c.Ends, c.Papers = c.By-unused, c.Ends-unused, s.now
 	}
 	c.Next = c.Ends
 	l.setDeadlines(c.By, c.Ends)
-	if err := s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: previousDue, NewDue: c.Next}); err != nil {
+	if err := s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next}); err != nil {
 		return err
 	}
-	return s.saveCase(l, raw, due)
+	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// closeComplaint ends a complaint, and sets the time at which its texts are destroyed. NewWords is
-// the item with the text of the present command, which is not saved yet. It is zero if the
-// complaint ends without an answer.
-func (s *step) closeComplaint(c *Complaint, previous []byte, endState ComplaintState, at int64, newWords ItemID) error {
+// closeComplaint ends a complaint and schedules the destruction of its texts. newTextID is the item
+// that carries the current command's text, which is not saved yet. It is zero if the complaint ends
+// without an answer.
+func (s *step) closeComplaint(c *Complaint, complaintRaw []byte, endState ComplaintState, endedAt int64, newTextID ItemID) error {
 	for _, step := range c.Steps {
-		if step.Words == newWords || step.Words == (ItemID{}) {
+		if step.Words == newTextID || step.Words == (ItemID{}) {
 			continue
 		}
-		words := &Cause{ID: step.Words}
-		raw, err := s.load(words.key(), words.read)
+		text := &Cause{ID: step.Words}
+		raw, err := s.load(text.key(), text.read)
 		if err != nil {
 			return err
 		}
 		if raw == nil {
 			continue // it was erased
 		}
-		due := words.Until
-		words.Until = at + WordsDays*dayMillis
-		if err := s.Put(Change{Key: words.key(), Old: raw, New: words.appendTo(nil), OldDue: due, NewDue: words.Until}); err != nil {
+		oldUntil := text.Until
+		text.Until = endedAt + WordsDays*dayMillis
+		if err := s.Put(Change{Key: text.key(), Old: raw, New: text.appendTo(nil), OldDue: oldUntil, NewDue: text.Until}); err != nil {
 			return err
 		}
 	}
 	if err := s.countFiled(c.Filer, -1); err != nil {
 		return err
 	}
-	previousDue := c.Next
-	if newWords == (ItemID{}) { // the end has no answer
-		c.Steps = append(c.Steps, ComplaintStep{At: at})
+	oldNext := c.Next
+	if newTextID == (ItemID{}) { // the complaint ends without an answer
+		c.Steps = append(c.Steps, ComplaintStep{At: endedAt})
 	}
-	c.State, c.By, c.Ends, c.Next = endState, 0, 0, at+RetentionMillis
-	return s.Put(Change{Key: c.key(), Old: previous, New: c.appendTo(nil), OldDue: previousDue, NewDue: c.Next})
+	c.State, c.By, c.Ends, c.Next = endState, 0, 0, endedAt+RetentionMillis
+	return s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next})
 }
 
-// applyDecision applies the end of a complaint to the listing.
-func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, errors uint64) (Outcome, error) {
+// applyDecision applies the result of a closed complaint to the listing.
+func (s *step) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, errorCount uint64) (Outcome, error) {
 	out := Outcome{Status: Noted, Target: l.ID}
-	if err := s.countComplaintEnd(l, c.State, errors); err != nil {
+	if err := s.countComplaintEnd(l, c.State, errorCount); err != nil {
 		return out, err
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
 	l.Dispute.Freed = c.State == Conceded || c.State == Overturned
 	if c.State == Milder {
 		l.Dispute.AtMost, l.Dispute.Victim = a.AtMost, a.AtMost == 0
 	}
-	if err := s.saveCase(l, raw, due); err != nil || !l.Dispute.Freed {
+	if err := s.saveCase(l, raw, oldPurgeAt); err != nil || !l.Dispute.Freed {
 		return out, err
 	}
 	if err := s.endDisputed(c, l.ID); err != nil || c.Ground == Cured {
 		return out, err
 	}
-	remains, err := s.destroyCaseWords(l.ID)
+	remains, err := s.destroyCaseText(l.ID)
 	return Outcome{Status: Erased, Target: l.ID, Left: remains}, err
 }
 
@@ -426,8 +428,8 @@ func (s *step) endDisputed(c *Complaint, id ListingID) error {
 	if err != nil {
 		return err
 	}
-	if rest := l.others(); c.Ground == NotMe && len(rest) > 0 {
-		for _, m := range rest {
+	if others := l.others(); c.Ground == NotMe && len(others) > 0 {
+		for _, m := range others {
 			if err := s.clearFreed(m.Listing); err != nil {
 				return err
 			}
@@ -439,15 +441,15 @@ func (s *step) endDisputed(c *Complaint, id ListingID) error {
 			return err
 		}
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	if l.State = LiftedError; c.Ground == Cured {
 		l.State = Withdrawn
 	}
 	l.ChangedAt, l.EndedAt = s.now, s.now
-	return s.saveCase(l, raw, due)
+	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// clearFreed resets [Dispute.Freed] of a listing that stays when another listing of its case ends.
+// clearFreed resets [Dispute.Freed] on a listing that stays while another listing of its case ends.
 func (s *step) clearFreed(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {

@@ -2,16 +2,16 @@ package risk
 
 import "slices"
 
-// besideFinder is a [State] that can find all listings of a key. [State.Find] returns only one of
-// them. The interface is separate, so that implementations of State for earlier protocols stay
-// valid.
+// besideFinder is a [State] that can find all listings under a key. A reporter can list one subject
+// several times, for different cases or sources. [State.Find] returns only the primary listing, and
+// the others are stored "beside" it. This is a separate interface so that older implementations of
+// State still compile.
 type besideFinder interface {
-	// Beside returns the listings of a key that have [ListingKey.Beside], in the order of their
-	// ids.
+	// Beside returns the listings stored beside the key's primary listing, sorted by id.
 	Beside(ListingKey) ([]ListingID, error)
 }
 
-// storedListing is a listing with its record.
+// storedListing is a listing with its encoded record.
 type storedListing struct {
 	*Listing
 	record []byte
@@ -24,18 +24,21 @@ func (s *step) loadCurrent(id ListingID) (storedListing, bool, error) {
 	return storedListing{l, raw}, err == nil && raw != nil && !l.StateAt(s.now).Terminal(), err
 }
 
-// findCases finds the current listings that a report continues, and sets the outcome for
-// identifiers that have none. For each identifier, found has its current listings, linked is true
-// if the index has any listing of it, and cleared has the refusal if the report repeats a mistake.
+// findCases finds the current listings that a report continues, and sets the outcome of the
+// identifiers that have none.
+//
+// The local slices are indexed like parts. candidates holds an identifier's current listings.
+// isIndexed is true if the index has any listing for it. refusals is non-nil if the identifier
+// repeats an earlier mistake.
 func (s *step) findCases(parts []reportPart) error {
-	found, linked, cleared := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
+	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
 	for i := range parts {
 		id, isLinked, err := s.Find(parts[i].key)
 		if err != nil {
 			return err
 		}
-		if linked[i] = isLinked; !isLinked {
-			if cleared[i], err = refusalOf(s.refuseRepeatedMistake(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
+		if isIndexed[i] = isLinked; !isLinked {
+			if refusals[i], err = splitRefusal(s.refuseRepeatedMistake(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
 				return err
 			}
 			continue
@@ -45,37 +48,38 @@ func (s *step) findCases(parts []reportPart) error {
 			return err
 		}
 		if isCurrent {
-			found[i] = []storedListing{l}
+			candidates[i] = []storedListing{l}
 		} else if l.record != nil {
-			if cleared[i], err = refusalOf(s.refuseRepeated(l.Listing, &parts[i].item, parts[i].body)); err != nil {
+			if refusals[i], err = splitRefusal(s.refuseRepeated(l.Listing, &parts[i].item, parts[i].body)); err != nil {
 				return err
 			}
 		}
 	}
-	// The first identifier is the subject of the case. If it was cleared, the report is refused.
-	// The other identifiers can belong to several cases, and were cleared in only one of them.
-	if cleared[0] != nil || !slices.Contains(cleared, nil) {
-		return cleared[0]
+	// The first identifier is the subject of the case, so repeating a mistake about it refuses the
+	// whole report. Any other identifier can belong to several cases, and may have been wrong in
+	// only one of them.
+	if refusals[0] != nil || !slices.Contains(refusals, nil) {
+		return refusals[0]
 	}
-	currentListings, hasMostListings := slices.Clone(found), make([]bool, len(parts))
+	currentListings, isAtLimit := slices.Clone(candidates), make([]bool, len(parts))
 	for i := range parts {
-		found[i] = s.filterBySource(found[i], &parts[i].item)
+		candidates[i] = s.filterBySource(candidates[i], &parts[i].item)
 	}
-	if chooseCases(parts, found) {
+	if chooseCases(parts, candidates) {
 		return nil
 	}
 	for i := range parts {
-		if !linked[i] {
+		if !isIndexed[i] {
 			continue
 		}
-		otherListings, links, err := s.loadBeside(parts[i].key)
+		otherListings, indexedCount, err := s.loadBeside(parts[i].key)
 		if err != nil {
 			return err
 		}
-		found[i], hasMostListings[i] = slices.Concat(found[i], s.filterBySource(otherListings, &parts[i].item)), links >= MaxBeside
+		candidates[i], isAtLimit[i] = slices.Concat(candidates[i], s.filterBySource(otherListings, &parts[i].item)), indexedCount >= MaxBeside
 	}
-	chooseCases(parts, found)
-	if linked[0] && parts[0].current == nil {
+	chooseCases(parts, candidates)
+	if isIndexed[0] && parts[0].current == nil {
 		if err := s.refuseRepeatedBeside(parts[0].key, &parts[0].item, parts[0].body); err != nil {
 			return err
 		}
@@ -84,9 +88,9 @@ func (s *step) findCases(parts []reportPart) error {
 		switch {
 		case currentListings[i] == nil:
 			parts[i].outcome = Outcome{Status: Created}
-		case hasMostListings[i] && parts[i].current == nil:
-			existing := slices.Concat(found[i], currentListings[i]) // listings from the same source come first
-			if parts[i].item.Origin.Kind == OriginAuthority && len(found[i]) == 0 {
+		case isAtLimit[i] && parts[i].current == nil:
+			existing := slices.Concat(candidates[i], currentListings[i]) // listings from the same source come first
+			if parts[i].item.Origin.Kind == OriginAuthority && len(candidates[i]) == 0 {
 				return tooManySourcesError(MaxBeside)
 			}
 			parts[i].outcome = Outcome{Status: Shared, Target: existing[0].ID}
@@ -97,11 +101,12 @@ func (s *step) findCases(parts []reportPart) error {
 	return nil
 }
 
-// loadBeside returns the current listings of a key, except the listing that [State.Find] returns.
-// Links is the number of all these listings, including ended ones. Reports of cases do not call
-// loadBeside if Find has no listing. The first listing of a key is removed half a year after its
-// end, and by then all listings of the key have usually ended.
-func (s *step) loadBeside(key ListingKey) (list []storedListing, links int, err error) {
+// loadBeside returns the current listings stored beside the key's primary listing. indexedCount
+// also includes those that have ended.
+//
+// findCases skips this call if there is no primary listing. A primary listing is removed only half
+// a year after it ends, and by then the listings beside it have usually ended too.
+func (s *step) loadBeside(key ListingKey) (list []storedListing, indexedCount int, err error) {
 	index, ok := s.State.(besideFinder)
 	if !ok || s.net.Protocol < ItemAlso.Protocol() {
 		return nil, 0, nil
@@ -119,30 +124,29 @@ func (s *step) loadBeside(key ListingKey) (list []storedListing, links int, err 
 	return list, len(ids), err
 }
 
-// chooseCases selects the listings that a report continues, among the listings that were found for
-// each identifier. It returns true if these listings are a case with exactly the identifiers of the
-// report.
-func chooseCases(parts []reportPart, found [][]storedListing) (isExact bool) {
+// chooseCases picks, from each identifier's candidates, the listings that a report continues. It
+// reports whether it found a case with exactly the report's identifiers.
+func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool) {
 	for i := range parts {
 		parts[i].current, parts[i].record = nil, nil
 	}
 	var containedCases [][]CaseMember // cases whose identifiers are all in the report
 	var containingCase []CaseMember   // the first case with all identifiers of the report
-	for i := range found {
-		for _, l := range found[i] {
-			members, sharedIdentifiers := l.members(), 0
-			for j := range found {
-				if indexInCase(found[j], members) >= 0 {
-					sharedIdentifiers++
+	for i := range candidates {
+		for _, l := range candidates[i] {
+			members, sharedCount := l.members(), 0
+			for j := range candidates {
+				if indexInCase(candidates[j], members) >= 0 {
+					sharedCount++
 				}
 			}
 			switch {
-			case sharedIdentifiers == len(parts) && sharedIdentifiers == len(members):
-				continueWith(parts, found, members)
+			case sharedCount == len(parts) && sharedCount == len(members):
+				continueWith(parts, candidates, members)
 				return true
-			case sharedIdentifiers == len(members):
+			case sharedCount == len(members):
 				containedCases = append(containedCases, members)
-			case sharedIdentifiers == len(parts) && containingCase == nil:
+			case sharedCount == len(parts) && containingCase == nil:
 				containingCase = members
 			}
 		}
@@ -151,31 +155,32 @@ func chooseCases(parts []reportPart, found [][]storedListing) (isExact bool) {
 		containedCases = [][]CaseMember{containingCase}
 	}
 	for _, members := range containedCases {
-		continueWith(parts, found, members)
+		continueWith(parts, candidates, members)
 	}
 	return false
 }
 
-// indexInCase returns the index of the listing that belongs to a case, or -1 if there is none.
+// indexInCase returns the index of the first listing in list that is among members, or -1 if there
+// is none.
 func indexInCase(list []storedListing, members []CaseMember) int {
 	return slices.IndexFunc(list, func(l storedListing) bool {
 		return slices.ContainsFunc(members, func(m CaseMember) bool { return m.Listing == l.ID })
 	})
 }
 
-// continueWith makes the report continue a case. An identifier that already continues another case
-// stays with the other case.
-func continueWith(parts []reportPart, found [][]storedListing, members []CaseMember) {
+// continueWith assigns the listings of a case to the report's identifiers. It skips identifiers
+// that are already assigned to another case.
+func continueWith(parts []reportPart, candidates [][]storedListing, members []CaseMember) {
 	for i := range parts {
-		if at := indexInCase(found[i], members); at >= 0 && parts[i].current == nil {
-			parts[i].current, parts[i].record = found[i][at].Listing, found[i][at].record
+		if index := indexInCase(candidates[i], members); index >= 0 && parts[i].current == nil {
+			parts[i].current, parts[i].record = candidates[i][index].Listing, candidates[i][index].record
 		}
 	}
 }
 
-// readRecordedParts reads from the recorded outcomes which listings a report continues. A replay
-// cannot look them up, because its index has only listings with a body. The public fields of the
-// items are still validated.
+// readRecordedParts is the replay counterpart of findCases. It takes the continued listings from
+// the recorded outcomes, because a replay's index lacks the listings whose body was destroyed. It
+// still validates the public fields of the items.
 func (s *step) readRecordedParts(parts []reportPart) error {
 	for i := range parts {
 		p := &parts[i]

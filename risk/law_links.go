@@ -13,7 +13,7 @@ import (
 // Offsets of further fields in a listing's record; see [Listing].
 const (
 	listingKindAt   = 16
-	listingOriginAt = listingExpiryAt - len(ID{}) - 1
+	listingOriginAt = listingExpiryOffset - len(ID{}) - 1
 )
 
 // sourceChange has the changes of one source and its links by the present command.
@@ -50,7 +50,7 @@ func (s *step) recordLinkChange(change *Change) error {
 	_, raw, err := s.loadLinks(id)
 	if raw != nil {
 		changed := s.changeOfSource(id)
-		changed.wasSuspended = changed.wasSuspended || ListingState(record[listingStateAt]) == Suspended
+		changed.wasSuspended = changed.wasSuspended || ListingState(record[listingStateOffset]) == Suspended
 	}
 	return err
 }

@@ -350,7 +350,7 @@ func (s *step) lift(item *Item, body Body) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	if l, raw, err = s.closeComplaintOf(l, raw, item.Reason); err != nil {
+	if l, raw, err = s.closeListingComplaint(l, raw, item.Reason); err != nil {
 		return Outcome{}, err
 	}
 	if canUndo {
@@ -366,7 +366,7 @@ func (s *step) lift(item *Item, body Body) (Outcome, error) {
 	if item.Reason != LiftError || s.net.Protocol < firstProtocolWithComplaints {
 		return Outcome{Status: Lifted, Target: l.ID}, nil
 	}
-	left, err := s.destroyCaseWords(l.ID)
+	left, err := s.destroyCaseText(l.ID)
 	return Outcome{Status: Erased, Target: l.ID, Left: left}, err
 }
 

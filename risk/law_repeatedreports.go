@@ -1,18 +1,18 @@
 package risk
 
-// If a listing was lifted as an error, the next import of the same list must not bring it back,
-// because the list may still have the error. From protocol 3 on, such a report needs new evidence.
+// From this protocol on, a listing that was lifted as an error can be reported again only with new
+// evidence. Otherwise the next import of the same faulty list would bring it back.
 
 const firstProtocolNeedingNewEvidence = 3
 
-// refuseRepeated refuses a publication that repeats a listing which was lifted as an error or ended
-// by a complaint. If neither the body of the listing nor its remains (see cleared.go) exist, the
-// listing cannot be compared, and the publication is accepted. In a replay, refuseRepeated does not
-// refuse a publication that the ledger has accepted. The reason is that the index of a replay can
-// lack the newest listing, because its body is missing, and then has an older listing in its place.
+// refuseRepeated refuses a report that repeats l, if l was lifted as an error or ended by a
+// complaint. The report is accepted if nothing is left of l to compare it with; see cleared.go.
+//
+// A replay never refuses a report that the ledger accepted. Its index omits listings whose body is
+// missing, so l may be an older listing than the original run found.
 func (s *step) refuseRepeated(l *Listing, item *Item, body Body) error {
-	areOwnCases := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // an error in one own case counts for all of them
-	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !areOwnCases || body.Erased() {
+	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
+	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {
 		return nil
 	}
 	if l.clearedPhase() != 0 {
@@ -41,8 +41,8 @@ func repeatedError(l *Listing) error {
 	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; give the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatedBeside compares a publication with the ended listings that were made beside another
-// listing of the same subject.
+// refuseRepeatedBeside applies refuseRepeated to the subject's additional listings that have ended;
+// see [ListingKey.Beside].
 func (s *step) refuseRepeatedBeside(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(besideFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
@@ -58,16 +58,15 @@ func (s *step) refuseRepeatedBeside(key ListingKey, item *Item, body Body) error
 	return err
 }
 
-// refusalOf returns a refusal as its first result, and any other error as its second.
-func refusalOf(err error) (*Error, error) {
+// splitRefusal returns a refusal as its first result, and any other error as its second.
+func splitRefusal(err error) (*Error, error) {
 	if refusal, ok := err.(*Error); ok {
 		return refusal, nil
 	}
 	return nil, err
 }
 
-// hasNewEvidence reports whether a report has new evidence compared with an earlier one: another
-// reference, or a later date of the fraud.
+// hasNewEvidence reports whether b has a different reference or a later fraud date than earlier.
 func (b *ListingBody) hasNewEvidence(earlier *ListingBody) bool {
 	return b.Reference != "" && b.Reference != earlier.Reference || max(b.OccurredFrom, b.OccurredTo) > max(earlier.OccurredFrom, earlier.OccurredTo)
 }

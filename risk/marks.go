@@ -1,18 +1,17 @@
 package risk
 
-// Mark is a hash of a token, the reporter that has listed it, and the source of the listing. It stays
-// in the ledger after the words and the token of the listing are destroyed; see cleared.go. Anybody who
-// knows a token can compute its marks, and so find out whether the listing was about this token.
+// Mark is a hash of a listing's token (its hashed identifier), reporter and source. The mark stays
+// in the ledger after the listing's text and token are destroyed; see cleared.go. Anybody who knows
+// a token can compute its mark, and so find out whether the listing was about that token.
 type Mark [16]byte
 
-// MarkOf returns the mark of a listing of the token.
+// MarkOf returns the mark for a token, reporter and source.
 func MarkOf(token Token, reporter ID, origin Origin) Mark {
-	return Mark(markOf(token, reporter, origin))
+	return Mark(computeMark(token, reporter, origin))
 }
 
-// Marks returns the marks of the listings whose words the item has destroyed. If there are several,
-// they are the listings of one case, in the order of [Case.Members]. After an undo, the order can
-// be different.
+// Marks returns the marks of the listings whose text this outcome's item destroyed. Several marks
+// belong to one case and follow the order of [Case.Members], except after an undo.
 func (o *Outcome) Marks() []Mark {
 	marks := make([]Mark, len(o.Left)/remainsBytes)
 	for i := range marks {

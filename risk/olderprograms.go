@@ -2,21 +2,22 @@ package risk
 
 import "bytes"
 
-// stopOlderProgramsCode is an institution code that [StopOlderPrograms] adds and removes again.
-// Programs show it like any other code, so it states the purpose of the change.
+// stopOlderProgramsCode is a dummy institution code that [StopOlderPrograms] adds and removes
+// again. It is displayed like any other code, so its text explains the change.
 const stopOlderProgramsCode = "programs older than protocol 3 stop"
 
-// StopOlderPrograms returns the first change of the directory of institution codes, for a network
-// without a directory. It adds a code and removes it again, so only the record of an empty
-// directory remains. Programs of protocol 1 and 2 do not know such a record, and refuse a state, a
-// snapshot or a backup that has one. Without it, they would answer checks from listings that they
-// cannot read.
+// StopOlderPrograms returns a command that creates an empty directory of institution codes, by
+// adding a code and removing it again. It is valid only in a network that has no directory yet.
+//
+// Programs of protocols 1 and 2 do not know the directory's record, so they refuse any state,
+// snapshot or backup that contains it. That stops them from answering checks based on listings that
+// they cannot read.
 func StopOlderPrograms() *SetInstitutionCodes {
 	names := []InstitutionName{{Name: stopOlderProgramsCode}}
 	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCode{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}
 }
 
-// StopsOlderPrograms reports whether a change is the result of [StopOlderPrograms].
+// StopsOlderPrograms reports whether p equals the result of [StopOlderPrograms].
 func (p *SetInstitutionCodes) StopsOlderPrograms() bool {
 	return bytes.Equal(p.appendTo(nil), StopOlderPrograms().appendTo(nil))
 }

@@ -6,24 +6,24 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPaymentWordsMatchOnlyTheKeptWords(t *testing.T) {
+func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
 	word := rapid.SampledFrom([]string{"", "C", "CN", "CNY", "Y", "qr_static", "a word that is longer than any that payments have, and fills all room"})
 	payment := rapid.Custom(func(t *rapid.T) *Payment {
 		return &Payment{Currency: word.Draw(t, "currency"), Country: word.Draw(t, "country"), PayerCountry: word.Draw(t, "payer country"),
 			Channel: word.Draw(t, "channel"), Scene: word.Draw(t, "scene")}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		var kept PaymentWords
+		var cache PaymentWords
 		first, second := payment.Draw(t, "one"), payment.Draw(t, "other")
-		if kept.Are(first) {
-			t.Fatal("nothing was kept")
+		if cache.Are(first) {
+			t.Fatal("an empty cache matches a payment")
 		}
-		kept.Keep(first)
-		if kept.Are(second) && wordsOf(first) != wordsOf(second) {
-			t.Fatalf("the words %v match the kept words %v", wordsOf(second), wordsOf(first))
+		cache.Keep(first)
+		if cache.Are(second) && paymentWords(first) != paymentWords(second) {
+			t.Fatalf("the words %v match the cached words %v", paymentWords(second), paymentWords(first))
 		}
-		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); kept.Are(first) != (n <= len(kept.text)) {
-			t.Fatalf("the kept words do not match %v", wordsOf(first))
+		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); cache.Are(first) != (n <= len(cache.text)) {
+			t.Fatalf("the cached words do not match %v", paymentWords(first))
 		}
 	})
 }

@@ -2,16 +2,16 @@ package risk
 
 import "slices"
 
-// Permit is the permission of an acquirer to use a product for its merchants. All institutions can
-// read it. So it names the acquirer by its code in the directory of institution codes, and has
-// neither a reporting id (the pseudonym under which an institution reports) nor a merchant.
+// Permit is an acquirer's permission to use a product for its merchants. All institutions can read
+// it, so it must reveal neither merchants nor the pseudonym under which the acquirer reports. It
+// identifies the acquirer by its public code; see [InstitutionCodes].
 //
 //	key A text product | code | u8 state | i64 since | i64 until | u8 reason
 type Permit struct {
 	Product  string
 	Acquirer string
 	State    PermitState // as stored; use [Permit.StateAt] to see if it has expired
-	Since    int64       // time of the last act
+	Since    int64       // time of the last change
 	Until    int64       // end of a granted permission
 	Reason   PermitReason
 }
@@ -39,13 +39,13 @@ func ParsePermitState(name string) (PermitState, error) {
 	return PermitState(n), err
 }
 
-// PermitAct is an act on a permission.
+// PermitAct is an action on a permission.
 type PermitAct uint8
 
-// The acts.
+// The actions.
 const (
-	// AskPermit is never in the ledger, because the command would reveal which reporting id belongs
-	// to the code of an acquirer. Nodes pass it to the hub.
+	// AskPermit never appears in the ledger, because the signed command would link the acquirer's
+	// code to its pseudonym. Nodes forward the request to the hub instead.
 	AskPermit      PermitAct = 1
 	GrantPermit    PermitAct = 2
 	RefusePermit   PermitAct = 3
@@ -63,10 +63,9 @@ func ParsePermitAct(name string) (PermitAct, error) {
 	return PermitAct(n), err
 }
 
-// permitTransitions has, for each act, the role that is allowed to do it, and the state after the
-// act for each state before it. Zero means that the act is not possible in this state. A request
-// (AskPermit) does not change the state. If the hub refuses while the permission is granted, it
-// only refuses to extend it, and the permission stays valid until Permit.Until.
+// permitTransitions defines, for each action, the role that may take it and the next state for each
+// current state. Zero means that the action is not possible in that state. Refusing a granted
+// permission only refuses its extension, so it stays valid until Permit.Until.
 var permitTransitions = [permitActCount]struct {
 	role InstitutionRole
 	next [permitStateCount]PermitState
@@ -80,14 +79,14 @@ var permitTransitions = [permitActCount]struct {
 	RevokePermit: {RoleHub, [permitStateCount]PermitState{PermitGranted: PermitRevoked}},
 }
 
-// After returns the state of a permission after an act. The arguments are the state before the act,
-// and the role that acts. It returns false if this role cannot do the act in this state.
-func (a PermitAct) After(state PermitState, by InstitutionRole) (PermitState, bool) {
-	if a >= permitActCount || state >= permitStateCount || permitTransitions[a].role != by {
+// After returns the state that results if role takes the action in the given state. It returns
+// false if that is not allowed.
+func (a PermitAct) After(state PermitState, role InstitutionRole) (PermitState, bool) {
+	if a >= permitActCount || state >= permitStateCount || permitTransitions[a].role != role {
 		return 0, false
 	}
-	to := permitTransitions[a].next[state]
-	return to, to != 0
+	next := permitTransitions[a].next[state]
+	return next, next != 0
 }
 
 // Permits changes permissions. Either all changes are accepted, or none.
@@ -95,13 +94,13 @@ func (a PermitAct) After(state PermitState, by InstitutionRole) (PermitState, bo
 //	u16 n { text product | text acquirer | u8 act | i64 until | u8 reason }
 type Permits struct{ Changes []PermitChange }
 
-// PermitChange is one act on one permission.
+// PermitChange is one action on one permission.
 type PermitChange struct {
 	Product  string
 	Acquirer string // its code in the directory of institution codes
 	Act      PermitAct
-	Until    int64        // only to grant
-	Reason   PermitReason // only to refuse and revoke
+	Until    int64        // only for GrantPermit
+	Reason   PermitReason // only for RefusePermit and RevokePermit
 }
 
 // Kind returns [KindPermits].
@@ -158,8 +157,8 @@ func (s *step) loadPermit(product, acquirer string) (*Permit, []byte, error) {
 	return p, raw, err
 }
 
-// StateAt returns the state at a time, in milliseconds. If the hub has refused to extend a
-// permission, the permission ends as refused, not as expired.
+// StateAt returns the state at now, in Unix milliseconds. If the hub refused an extension, the
+// permission ends as refused rather than expired.
 func (p *Permit) StateAt(now int64) PermitState {
 	switch {
 	case p.State != PermitGranted || now < p.Until:
@@ -184,7 +183,7 @@ func (p *Permits) apply(s *step) error {
 		return refuse(NothingToDo, "permits", "names no acquirer")
 	}
 	type permitUpdate struct {
-		old    []byte
+		raw    []byte
 		permit *Permit
 	}
 	updates, newPermits := make([]permitUpdate, len(p.Changes)), 0
@@ -196,11 +195,11 @@ func (p *Permits) apply(s *step) error {
 		if slices.ContainsFunc(p.Changes[:i], func(o PermitChange) bool { return o.Product == change.Product && o.Acquirer == change.Acquirer }) {
 			return refuse(BadField, "acquirer", "%q is given twice for %s", change.Acquirer, change.Product)
 		}
-		permit, old, err := s.loadPermit(change.Product, change.Acquirer)
+		permit, raw, err := s.loadPermit(change.Product, change.Acquirer)
 		if err != nil {
 			return err
 		}
-		if old == nil || change.Act == GrantPermit {
+		if raw == nil || change.Act == GrantPermit {
 			if err := codes.validateAcquirer(change.Acquirer, change.Act); err != nil {
 				return err
 			}
@@ -208,7 +207,7 @@ func (p *Permits) apply(s *step) error {
 		if err := permit.applyChange(change, s.now); err != nil {
 			return err
 		}
-		if updates[i] = (permitUpdate{old, permit}); old == nil {
+		if updates[i] = (permitUpdate{raw, permit}); raw == nil {
 			newPermits++
 		}
 	}
@@ -219,17 +218,17 @@ func (p *Permits) apply(s *step) error {
 		return err
 	}
 	for _, c := range updates {
-		if err := s.save(c.old, c.permit); err != nil {
+		if err := s.save(c.raw, c.permit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// applyChange validates an act and applies it to the permission.
+// applyChange validates a change and applies it to the permission.
 func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	state := p.StateAt(now)
-	to, isPossible := c.Act.After(state, RoleHub)
+	next, isPossible := c.Act.After(state, RoleHub)
 	switch {
 	case c.Act == AskPermit:
 		return refuse(NotPermitted, "act", "the ledger has no requests, because they would reveal which institution has the code; send yours with risknet permit ask")
@@ -246,30 +245,30 @@ func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	case c.Act == GrantPermit && state == PermitGranted && p.Until == c.Until && p.Reason == 0:
 		return refuse(NothingToDo, "until", "%s is open to %s until then already", p.Product, p.Acquirer)
 	}
-	if c.Act != RefusePermit || state != PermitGranted { // if an extension is refused, the permission keeps its end
+	if c.Act != RefusePermit || state != PermitGranted { // a refused extension keeps the expiry
 		p.Until = c.Until
 	}
-	p.State, p.Since, p.Reason = to, now, c.Reason
+	p.State, p.Since, p.Reason = next, now, c.Reason
 	return nil
 }
 
-// validateAcquirer refuses an acquirer that is not in the directory of institution codes. To grant
-// a product, the code must also be in use.
+// validateAcquirer refuses an acquirer that is not in the directory of institution codes. A grant
+// also requires that the code is not retired.
 func (c *InstitutionCodes) validateAcquirer(code string, act PermitAct) error {
-	at := c.Find(1<<KindMerchant, code)
+	index := c.Find(1<<KindMerchant, code)
 	switch {
-	case at < 0:
+	case index < 0:
 		return refuse(NotFound, "acquirer", "no institution has the code %q for its merchants; enter it with risknet institution code add", code)
-	case c.List[at].Code() != code:
-		return refuse(BadField, "acquirer", "%q is another name of %s; give that code", code, c.List[at].Code())
-	case act == GrantPermit && c.List[at].Names[0].RetiredAt != 0:
+	case c.List[index].Code() != code:
+		return refuse(BadField, "acquirer", "%q is another name of %s; give that code", code, c.List[index].Code())
+	case act == GrantPermit && c.List[index].Names[0].RetiredAt != 0:
 		return refuse(Ended, "acquirer", "%s was retired; give the code that took its place", code)
 	}
 	return nil
 }
 
-// validateRemoved refuses to take a code out of the directory while it has a granted product.
-// Otherwise the next institution with this code would have the product too.
+// validateRemoved refuses to remove a code from the directory while the code has a granted
+// permission. Otherwise the next institution to get that code would inherit the permission.
 func (s *step) validateRemoved(next, change *InstitutionCodes) error {
 	if s.net.Protocol < KindPermits.Protocol() {
 		return nil

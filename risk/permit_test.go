@@ -16,8 +16,7 @@ func newNetworkWithCodes(t *testing.T) *testNetwork {
 	return network
 }
 
-// sendPermitAct sends a command with one act on an acquirer's permission to use the product "app". An act
-// is to ask for the permission, to grant, refuse or revoke it.
+// sendPermitAct sends one action on an acquirer's permission for the product "app".
 func (network *testNetwork) sendPermitAct(author actor, code string, act PermitAct) Result {
 	network.t.Helper()
 	return network.signAndApply(network.command(author, 1, &Permits{Changes: []PermitChange{permitChange("app", code, act, network.now)}}), nil)
@@ -42,10 +41,10 @@ func (network *testNetwork) permitState(code string) PermitState {
 	return p.StateAt(network.now)
 }
 
-// This test tries every act of every role in every state of a permission. For each state, the
-// columns hub and members have the state after the acts ask, grant, refuse and revoke, in this
-// order. A "-" means that the role cannot do the act. Members can ask, but nodes send their
-// requests to the hub. So the ledger refuses a command with a request.
+// This test tries every action by every role in every state. The columns hub and members list the
+// states after ask, grant, refuse and revoke, in that order. A "-" means that the action is not
+// allowed. Members may ask, but their requests go directly to the hub, so the ledger refuses them
+// too.
 func TestPermitActsInEachStateByEachRole(t *testing.T) {
 	table := []struct {
 		state        PermitState
@@ -69,8 +68,8 @@ func TestPermitActsInEachStateByEachRole(t *testing.T) {
 			for role, want := range map[InstitutionRole]string{RoleHub: row.hub, RoleMember: row.members, RoleAuditor: "- - - -"} {
 				want := strings.Fields(want)[act-1]
 				t.Run(row.state.String()+": "+role.String()+" tries to "+act.String(), func(t *testing.T) {
-					if to, isPossible := act.After(row.state, role); isPossible != (want != "-") || isPossible && to.String() != want {
-						t.Errorf("PermitAct.After returns %s, %t; want %s", to, isPossible, want)
+					if next, isPossible := act.After(row.state, role); isPossible != (want != "-") || isPossible && next.String() != want {
+						t.Errorf("PermitAct.After returns %s, %t; want %s", next, isPossible, want)
 					}
 					network := newNetworkWithCodes(t)
 					if row.prepare(network); network.permitState("0102") != row.state {
@@ -88,19 +87,19 @@ func TestPermitActsInEachStateByEachRole(t *testing.T) {
 	}
 }
 
-// If the hub refuses to extend a permission, the acquirer can use the product until the permission
-// ends. After that, the state of the permission is refused, and not expired.
+// If the hub refuses an extension, the permission stays valid until it ends. Its state is then
+// refused rather than expired.
 func TestRefusedExtensionKeepsThePermitUntilItsEnd(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	network.sendPermitAct(hub, "0102", GrantPermit)
 	network.now += 29 * day
 	network.sendPermitAct(hub, "0102", RefusePermit)
 	if state := network.permitState("0102"); state != PermitGranted {
-		t.Errorf("the permission is %s a day before its end", state)
+		t.Errorf("a day before the end: got %s, want granted", state)
 	}
 	network.now += 2 * day
 	if state := network.permitState("0102"); state != PermitRefused {
-		t.Errorf("the permission is %s a day after its end", state)
+		t.Errorf("a day after the end: got %s, want refused", state)
 	}
 }
 
@@ -139,7 +138,7 @@ func TestInvalidPermitChangesAreRefused(t *testing.T) {
 			network := newNetworkWithCodes(t)
 			res := network.mustRefuse(network.command(hub, 1, &Permits{Changes: c.changes(network)}), nil, c.want)
 			if !strings.Contains(res.Refusal.Error(), c.wantText) {
-				t.Errorf("the refusal is %v", res.Refusal)
+				t.Errorf("the refusal %q lacks the expected text", res.Refusal)
 			}
 			if network.permitState("0103") != PermitNone {
 				t.Error("the other change of the command was applied")
@@ -148,7 +147,7 @@ func TestInvalidPermitChangesAreRefused(t *testing.T) {
 	}
 }
 
-func TestNoProductIDIsAPartOfAnother(t *testing.T) {
+func TestProductIDsAreNotSubstringsOfEachOther(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	setProduct := func(id, name, chinese string) Refusal {
 		return refusalKindOf(network.signAndApply(network.command(hub, 2, &SetProducts{Products: []Product{{id, name, chinese}}}), nil))
@@ -174,8 +173,8 @@ func TestNoProductIDIsAPartOfAnother(t *testing.T) {
 	t.Error("the number of products has no limit")
 }
 
-// A code that was removed can be given to another institution. That institution must not get the
-// products of the first one. So a code stays in the directory until its products are revoked.
+// A removed code can be reassigned to another institution, which must not inherit the permissions.
+// So a code cannot be removed until its permissions are revoked.
 func TestCodeWithAProductCannotBeRemoved(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	network.sendPermitAct(hub, "0102", GrantPermit)
@@ -186,9 +185,9 @@ func TestCodeWithAProductCannotBeRemoved(t *testing.T) {
 	network.mustAccept(network.directoryCommand(false, institutionCode(0, "0102")), nil)
 }
 
-// All institutions can read permissions. But only the hub and the auditors are allowed to know
-// which reporting id (the pseudonym under which an institution reports) belongs to a code, and only
-// the acquirer knows its merchants.
+// All institutions can read permissions, so a permission must not reveal the acquirer's merchants.
+// Nor may it reveal the acquirer's reporting id, a pseudonym that only the hub and the auditors may
+// link to the acquirer.
 func TestPermitHasNeitherAReportingIDNorAMerchant(t *testing.T) {
 	network := newNetworkWithCodes(t)
 	size := len(network.log)

@@ -1,10 +1,10 @@
 package risk
 
-// PermitReason is the reason why a product was refused to an acquirer or revoked. It is a number
-// and never a text, because nothing can be removed from the ledger.
+// PermitReason is the reason why an acquirer's permission to use a product was refused or revoked.
+// It is a code rather than free text, because nothing can be removed from the ledger.
 type PermitReason uint8
 
-// The reasons. See [PermitReason.WayOut] for the next step after each.
+// The reasons. [PermitReason.WayOut] returns the remedy for each.
 const (
 	NotConnected      PermitReason = 1
 	AgreementMissing  PermitReason = 2
@@ -22,7 +22,7 @@ var permitReasonNames = [permitReasonCount]string{NotConnected: "not_connected",
 	PapersMissing: "papers_missing", FraudTooHigh: "fraud_too_high", FindingsOpen: "findings_open", NotInStanding: "not_in_standing",
 	NotOffered: "not_offered", GivenBack: "given_back"}
 
-// permitNextSteps has the texts of [PermitReason.WayOut], in English and Chinese.
+// permitNextSteps holds the texts of [PermitReason.WayOut], in English and Chinese.
 var permitNextSteps = [permitReasonCount][2]string{
 	NotConnected:     {"connect your production to the shared risk control, then ask again", "请先将生产系统接入联防联控，再重新申请"},
 	AgreementMissing: {"sign the agreement of the product, then ask again", "请先签署该产品的协议，再重新申请"},
@@ -37,7 +37,7 @@ var permitNextSteps = [permitReasonCount][2]string{
 
 func (r PermitReason) String() string { return nameOf(permitReasonNames[:], uint8(r), "reason") }
 
-// Valid reports whether this protocol knows the reason.
+// Valid reports whether r is a known reason.
 func (r PermitReason) Valid() bool { return r > 0 && r < permitReasonCount }
 
 // ParsePermitReason reads a reason's name.
@@ -46,7 +46,7 @@ func ParsePermitReason(name string) (PermitReason, error) {
 	return PermitReason(n), err
 }
 
-// PermitReasons returns all reasons in their order.
+// PermitReasons returns all reasons in ascending order.
 func PermitReasons() (all []PermitReason) {
 	for r := PermitReason(1); r.Valid(); r++ {
 		all = append(all, r)

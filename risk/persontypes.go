@@ -2,12 +2,12 @@ package risk
 
 import "slices"
 
-// The PCAC has a second table of risk types, for persons (个人风险类型), in which the same numbers have
-// other meanings. For example, 04 is a stolen card for persons, and the sale of stolen goods for
-// merchants. So the codes for persons in listings and rules are these numbers plus
-// [PersonCodeOffset]. Listings can have them from protocol 8 on.
+// The Payment & Clearing Association of China (PCAC) has separate tables of risk types for
+// merchants and for persons (个人风险类型), and their numbers overlap. For example, 04 is a stolen card
+// for persons, but the sale of stolen goods for merchants. Listings and rules therefore add
+// [PersonCodeOffset] to the numbers for persons.
 
-// PersonCodeOffset is added to the number of a person's risk type: 04 of that table is code 1004.
+// PersonCodeOffset is added to the number of a person's risk type, so 04 becomes code 1004.
 const PersonCodeOffset = 1_000
 
 // MaxPersonCode is the largest code of a person's risk type.
@@ -20,12 +20,12 @@ const ProtocolOfPersonTypes = 8
 // has no code 1016.
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
-// IsVictimType reports whether a code is the risk type of a victim. Listings with such a code have
-// the role victim: the subject is warned, and its payments are never refused.
+// IsVictimType reports whether a risk code describes a victim. A listing with such a code must have
+// the role victim, so the subject is warned but its payments are never refused.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 
-// victimTypes decide whether a listing is accepted, so all nodes must have the same. A change needs
-// a new protocol.
+// victimTypes affects whether a listing is accepted, so it must be identical on all nodes. Changing
+// it requires a new protocol.
 var victimTypes = []uint16{1001, 1003, 1004, 1005, 1006, 1008, 1010, 1024, 1026, 1028}
 
 // isValidCode reports whether a listing may have a code under a protocol.
@@ -33,7 +33,7 @@ func isValidCode(code uint16, protocol uint32) bool {
 	return code <= MaxCode || protocol >= ProtocolOfPersonTypes && code > PersonCodeOffset && code <= MaxPersonCode
 }
 
-// validateCode refuses a number that is no code under the protocol in force.
+// validateCode refuses a code that is not valid under the given protocol.
 func validateCode(code uint16, protocol uint32) error {
 	switch {
 	case protocol < 2 || isValidCode(code, protocol):
@@ -44,8 +44,8 @@ func validateCode(code uint16, protocol uint32) error {
 	return refuse(BadField, "code", "must be 0 to %d, or %d to %d for a risk type of persons", MaxCode, PersonCodeOffset+1, MaxPersonCode)
 }
 
-// validatePart refuses a listing that has the risk type of a victim and another role. Protocol 1
-// accepted any code with any role.
+// validatePart refuses a listing that has a victim's risk code but not the role victim. Older
+// protocols accept any combination.
 func validatePart(item *Item, body *ListingBody, protocol uint32) error {
 	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != PartVictim {
 		return refuse(BadField, "role", "must be victim, because code %d is the risk type of a victim", item.Code)

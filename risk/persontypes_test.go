@@ -16,20 +16,20 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(7)
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "bad_field" {
-		t.Errorf("under protocol 7 a person's type is %s", got)
+		t.Errorf("protocol 7: got %s, want bad_field", got)
 	}
 	lives := &SetLives{Lives: []LongestLife{{Code: 1004, Days: 30}}}
 	network.mustRefuse(network.command(hub, 2, lives), nil, BadField)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 8}), nil)
 	if got := resultOf(network.publishAs(acquirer, newVictimReport(network))); got != "created" {
-		t.Errorf("under protocol 8 a person's type is %s", got)
+		t.Errorf("protocol 8: got %s, want created", got)
 	}
 	network.mustAccept(network.command(hub, 2, lives), nil)
 	network.now++
 	late := newVictimReport(network)
 	late.body.Token[1], late.item.Expiry = 1, network.now+31*day
 	if got := resultOf(network.publishAs(acquirer, late)); got != "bad_expiry" {
-		t.Errorf("a listing with a longer life than its person's type allows is %s", got)
+		t.Errorf("expiry beyond the code's maximum lifetime: got %s, want bad_expiry", got)
 	}
 }
 
@@ -40,11 +40,11 @@ func TestVictimTypeNeedsTheRoleVictim(t *testing.T) {
 		r := newVictimReport(network)
 		r.body.Part, r.body.Token[1] = part, uint8(part)
 		if got := resultOf(network.publishAs(acquirer, r)); got != "bad_field" {
-			t.Errorf("the victim of a stolen card as a %s is %s", part, got)
+			t.Errorf("victim code with role %s: got %s, want bad_field", part, got)
 		}
 		r.item.Code = 1007
 		if got := resultOf(network.publishAs(acquirer, r)); got != "created" {
-			t.Errorf("a report about the user of the stolen card, as a %s, is %s", part, got)
+			t.Errorf("suspect code with role %s: got %s, want created", part, got)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestVictimTypesMatchTheirNames(t *testing.T) {
 			t.Errorf("code %d is %v", riskType.Code, got)
 		}
 		if strings.Contains(riskType.Chinese, "受害人") != IsVictimType(riskType.Code) || strings.Contains(riskType.English, "(victim)") != IsVictimType(riskType.Code) {
-			t.Errorf("%d, %s, %s: is the type of a victim: %t", riskType.Code, riskType.Chinese, riskType.English, IsVictimType(riskType.Code))
+			t.Errorf("%d (%s, %s): IsVictimType = %t, which contradicts the names", riskType.Code, riskType.Chinese, riskType.English, IsVictimType(riskType.Code))
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 		text      string
 		table     CodeTable
 		code      uint16
-		wantError string // part of the error; "unsure" means no error, but IsAmbiguous
+		wantError string // substring of the error; "unsure" expects IsAmbiguous instead
 	}{
 		{"04", 0, 4, "unsure"},
 		{"04", MerchantTable, 4, ""},
@@ -103,10 +103,10 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 		switch {
 		case c.wantError != "" && c.wantError != "unsure":
 			if err == nil || !strings.Contains(err.Error(), c.wantError) {
-				t.Errorf("%q of table %d is %v, %v; want the fault %q", c.text, c.table, got, err, c.wantError)
+				t.Errorf("ParseRiskType(%q, %d) = %v, %v; want the error %q", c.text, c.table, got, err, c.wantError)
 			}
 		case err != nil || got != ParsedRiskType{Code: c.code, IsAmbiguous: c.wantError == "unsure"}:
-			t.Errorf("%q of table %d is %v, %v; want %d %s", c.text, c.table, got, err, c.code, c.wantError)
+			t.Errorf("ParseRiskType(%q, %d) = %v, %v; want %d %s", c.text, c.table, got, err, c.code, c.wantError)
 		}
 	}
 }

@@ -6,28 +6,28 @@ import (
 	"unicode"
 )
 
-// Product is a product of a payment institution. An acquirer may use it for its merchants once it
-// has a permission; see [Permit].
+// Product is a payment product, such as palm payment. An acquirer needs a [Permit] to offer it to
+// its merchants.
 type Product struct {
 	ID            string // as in rules and commands, such as "app"
 	Name, Chinese string
 }
 
-// builtInProducts are in every network. Their ids are part of the protocol, so a change of this
-// list needs a new protocol. The hub can add other products at any time.
+// builtInProducts exist in every network. Their ids are part of the protocol, so changing this list
+// requires a new protocol. The hub can add other products at any time.
 var builtInProducts = []Product{
 	{"app", "App payment", "App 支付"},
 	{"pay_score", "Pay score", "支付分"},
 	{"palm", "Palm payment", "刷掌支付"},
 }
 
-// Products has the products that the hub has added, in the order of their ids.
+// Products holds the products that the hub added, sorted by id.
 //
 //	key G | as in [SetProducts]
 type Products struct{ Entered []Product }
 
-// SetProducts adds products, or changes the names of products that were added before. Products
-// cannot be removed, because their permissions would apply to the next product with the same id.
+// SetProducts adds products, or renames products that were added earlier. Products cannot be
+// removed, because a later product with the same id would inherit their permissions.
 //
 //	u16 n { text id | text name | text chinese }
 type SetProducts struct{ Products []Product }
@@ -87,12 +87,12 @@ func (p *Products) ids() string {
 	return strings.Join(ids, ", ")
 }
 
-// validate validates a product that the hub adds. No id may be a part of another, because rules search
-// for an id in a text with the ids of all products of an acquirer.
+// validate returns an error if the product cannot be added. No id may be a substring of another,
+// because rules test for a product by searching the concatenated ids of an acquirer's products.
 func (p *Products) validate(product *Product) error {
-	isNotInID := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	isInvalidRune := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	switch {
-	case product.ID == "" || strings.ContainsFunc(product.ID, isNotInID):
+	case product.ID == "" || strings.ContainsFunc(product.ID, isInvalidRune):
 		return refuse(BadField, "id", "%q must have only small letters, digits and _, such as mini_program", product.ID)
 	case product.Name == "" || product.Chinese == "" || strings.ContainsFunc(product.Name+product.Chinese, unicode.IsControl):
 		return refuse(BadField, "name", "of %s must be one line of English, and one of Chinese", product.ID)
@@ -110,7 +110,7 @@ func (p *Products) validate(product *Product) error {
 
 func (p *SetProducts) apply(s *step) error {
 	next := &Products{}
-	old, err := s.load(next.key(), next.read)
+	raw, err := s.load(next.key(), next.read)
 	if err != nil {
 		return err
 	}
@@ -120,11 +120,11 @@ func (p *SetProducts) apply(s *step) error {
 		if err := next.validate(product); err != nil {
 			return err
 		}
-		at, found := slices.BinarySearchFunc(next.Entered, product.ID, func(o Product, id string) int { return strings.Compare(o.ID, id) })
+		index, found := slices.BinarySearchFunc(next.Entered, product.ID, func(o Product, id string) int { return strings.Compare(o.ID, id) })
 		if found {
-			next.Entered[at] = *product
+			next.Entered[index] = *product
 		} else {
-			next.Entered = slices.Insert(next.Entered, at, *product)
+			next.Entered = slices.Insert(next.Entered, index, *product)
 		}
 	}
 	switch {
@@ -133,5 +133,5 @@ func (p *SetProducts) apply(s *step) error {
 	case len(next.All()) > MaxProducts:
 		return refuse(TooMany, "products", "there would be %d; at most %d are allowed", len(next.All()), MaxProducts)
 	}
-	return s.save(old, next)
+	return s.save(raw, next)
 }

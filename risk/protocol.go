@@ -1,7 +1,7 @@
 package risk
 
-// validateProtocol refuses commands and items that are newer than the protocol in force. It reports them as
-// malformed, because programs of that protocol cannot decode them.
+// validateProtocol refuses commands and items that the network's protocol does not support yet. It
+// refuses them as malformed, to match older programs, which cannot decode them.
 func (s *step) validateProtocol() error {
 	if s.net == nil {
 		return nil

@@ -30,18 +30,17 @@ func TestEachProtocolHasItsCommandsAndItems(t *testing.T) {
 	}
 	for protocol := uint32(1); protocol <= ProtocolVersion; protocol++ {
 		if !slices.Equal(got[protocol], want[protocol]) {
-			t.Errorf("protocol %d brings %v; it brought %v", protocol, got[protocol], want[protocol])
+			t.Errorf("protocol %d: got %v, want %v", protocol, got[protocol], want[protocol])
 		}
 	}
 }
 
-// addedByProtocol8 has everything that protocol 8 has added. New commands, fields and tables belong
-// here. They cannot be added to protocol 7, because its nodes are in use, and would refuse or
-// misread them.
+// addedByProtocol8 lists everything that protocol 8 added. New commands, fields and tables belong
+// here, because deployed protocol 7 nodes would refuse or misread them.
 var addedByProtocol8 = struct {
-	commands, operations, refusalCount, outcomes, reasons []string
-	tables                                                string // in the order of their bytes
-	codes                                                 [2]uint16
+	commands, operations, refusals, outcomes, reasons []string
+	tables                                            string // sorted by byte value
+	codes                                             [2]uint16
 }{codes: [2]uint16{1001, 1099}, commands: []string{"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"}, outcomes: []string{"undone", "restored"}, tables: "BTW"}
 
 func TestProtocol7DoesNotChange(t *testing.T) {
@@ -54,7 +53,7 @@ func TestProtocol7DoesNotChange(t *testing.T) {
 	for kind, c := range map[string]struct{ got, want []string }{
 		"commands":            {listNames(35, int(commandKindCount), func(n int) string { return CommandKind(n).String() }), addedByProtocol8.commands},
 		"operations of items": {listNames(10, int(itemOpCount), func(n int) string { return fmt.Sprint(n) }), addedByProtocol8.operations},
-		"refusals":            {listNames(22, int(refusalCount), func(n int) string { return Refusal(n).String() }), addedByProtocol8.refusalCount},
+		"refusals":            {listNames(22, int(refusalCount), func(n int) string { return Refusal(n).String() }), addedByProtocol8.refusals},
 		"outcomes":            {listNames(15, int(statusCount), func(n int) string { return Status(n).String() }), addedByProtocol8.outcomes},
 		"reasons of a lift":   {listNames(4, len(liftNames), func(n int) string { return liftNames[n] }), addedByProtocol8.reasons},
 	} {
@@ -85,8 +84,8 @@ func TestProtocol7RefusesRiskTypesOfPersons(t *testing.T) {
 	}
 }
 
-// checkProtocolOfTable returns an error if a table of protocol 8 is written under an older
-// protocol, because older nodes would stop at such a record. Each change in each test is checked.
+// checkProtocolOfTable returns an error if a protocol 8 table is written under an older protocol,
+// because older nodes would stop at such a record. It runs for every write in every test.
 func (m *memState) checkProtocolOfTable(c Change) error {
 	if strings.IndexByte(addedByProtocol8.tables, c.Key[0]) < 0 {
 		return nil

@@ -1,13 +1,13 @@
 package risk
 
-// SetPurposes replaces the purposes for which an institution may use the shared data (数据应用规则).
-// The institution got its first purposes with its admission.
+// SetPurposes replaces the purposes for which an institution may use the shared data (数据应用规则). The
+// initial purposes are set at admission.
 //
 //	reporter 16 | u8 from | u8 to | text comment
 type SetPurposes struct {
 	Reporter ID
-	// From has the purposes that the author saw. The command is refused if they have changed since.
-	// Otherwise a draft that is signed late could bring back a purpose that was taken away meanwhile.
+	// From must equal the current purposes, or the command is refused. Otherwise a draft that is
+	// signed late could restore a purpose that was revoked in the meantime.
 	From    Purpose
 	To      Purpose
 	Comment string
@@ -29,16 +29,16 @@ func (s Stage) CanChangePurposes() bool {
 	return s == StageSigned || s == StageLive || s == StageQuarantined
 }
 
-// Validate returns the refusal that the network would give for an institution with this role, stage
-// and purposes, or nil. Programs call it before they collect signatures.
+// Validate returns the refusal that the network would give for inst, or nil. Clients call it before
+// they collect signatures.
 func (p *SetPurposes) Validate(inst *Institution) error {
 	switch {
 	case inst.Role == RoleHub:
-		return refuse(NotPermitted, "reporter", "the hub has all purposes, and they cannot be changed; name another institution")
+		return refuse(NotPermitted, "reporter", "the hub has all purposes, and they cannot be changed; specify another institution")
 	case inst.Stage == StageSuspended || inst.Stage == StageExited:
 		return refuse(Ended, "reporter", "the institution is %s and may not use the shared data at all, so its purposes cannot be changed", inst.Stage)
 	case !inst.Stage.CanChangePurposes():
-		return refuse(BadField, "reporter", "the institution is %s and has no purposes yet; name them with risknet institution advance --to signed", inst.Stage)
+		return refuse(BadField, "reporter", "the institution is %s and has no purposes yet; set them with risknet institution advance --to signed", inst.Stage)
 	case !p.To.Valid():
 		return refuse(BadField, "purposes", "at least one must remain, of %s; to end all use of the data, see risknet institution suspend", AllPurposes)
 	case p.To == inst.Purposes:

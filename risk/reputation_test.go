@@ -16,17 +16,15 @@ func (network *testNetwork) reputation(reporter actor) Reputation {
 	return r
 }
 
-// reportWeight returns the weight of a report by this reporter about a merchant, with proof of tier
-// 2.
+// reportWeight returns the weight of a tier 2 report by this reporter.
 func (network *testNetwork) reportWeight(reporter actor) int {
 	p := PolicyOf(ProtocolVersion)
 	return int(p.Tiers[2]) * int(p.Precision(network.reputation(reporter))) / 1000
 }
 
-// reportMany publishes reports about the merchants with the numbers from from to to, and returns
-// the first listing of each command. It keeps no history, because that would hash the whole state
-// after each command.
-func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firsts []ListingID) {
+// reportMany reports the merchants numbered [from, to), and returns the first listing of each
+// command. It records no history, because that would hash the whole state after each command.
+func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firstIDs []ListingID) {
 	network.t.Helper()
 	for from < to {
 		var items []Item
@@ -42,13 +40,13 @@ func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firsts 
 		if err != nil || res.Refusal != nil || res.Outcomes[0].Status != Created {
 			network.t.Fatalf("%v, %v", res.Refusal, err)
 		}
-		firsts = append(firsts, ListingID{Leaf: uint64(len(network.log))})
+		firstIDs = append(firstIDs, ListingID{Leaf: uint64(len(network.log))})
 		network.log = append(network.log, history{})
 	}
-	return firsts
+	return firstIDs
 }
 
-// confirmAll sends findings of another institution that confirm the listings.
+// confirmAll has author confirm the listings.
 func (network *testNetwork) confirmAll(author actor, ids ...ListingID) {
 	network.t.Helper()
 	p := &Findings{}
@@ -87,24 +85,24 @@ var lostComplaints = map[string]func(network *testNetwork, name string){
 	},
 }
 
-// After one lost complaint, the reports of a small institution still weigh enough for a step-up. After
-// two within a year, they do not.
+// After one lost complaint, a small institution's reports still weigh enough for step_up. After two
+// lost complaints within a year, they no longer do.
 func TestReportsStillWeighEnoughAfterOneLostComplaint(t *testing.T) {
 	stepUp := int(PolicyOf(ProtocolVersion).StepUp)
-	for way, lose := range lostComplaints {
-		for good := uint64(0); good <= 20; good++ {
-			t.Run(fmt.Sprintf("%s with %d good reports", way, good), func(t *testing.T) {
+	for scenario, lose := range lostComplaints {
+		for goodCount := uint64(0); goodCount <= 20; goodCount++ {
+			t.Run(fmt.Sprintf("%s with %d good reports", scenario, goodCount), func(t *testing.T) {
 				network := newNetworkAtNewestProtocol(t)
-				for n := uint64(0); n < good; n += GoodReportsPerConfirmation {
-					network.confirmAll(wallet, network.reportMany(acquirer, n, min(good, n+GoodReportsPerConfirmation))...)
+				for n := uint64(0); n < goodCount; n += GoodReportsPerConfirmation {
+					network.confirmAll(wallet, network.reportMany(acquirer, n, min(goodCount, n+GoodReportsPerConfirmation))...)
 				}
-				if r := network.reputation(acquirer); r.GoodReports() != good {
-					t.Fatalf("%d reports are good, want %d: %+v", r.GoodReports(), good, r)
+				if r := network.reputation(acquirer); r.GoodReports() != goodCount {
+					t.Fatalf("%d reports are good, want %d: %+v", r.GoodReports(), goodCount, r)
 				}
 				loseNextComplaint := func(n uint64) int {
 					id, name := network.reportMany(acquirer, 100+n, 101+n)[0], fmt.Sprint("complaint ", n)
 					if got := network.fileComplaint(wallet, id, name, WrongFacts); got != "noted" {
-						t.Fatalf("complaint %d is %s", n, got)
+						t.Fatalf("complaint %d: got %s, want noted", n, got)
 					}
 					lose(network, name)
 					return network.reportWeight(acquirer)
@@ -127,7 +125,7 @@ func TestSingleLostComplaintExpiresAfterAYear(t *testing.T) {
 		network.answerComplaint(acquirer, name, Confirm)
 		network.answerComplaint(hub, name, Overturn)
 		if got := network.reportWeight(acquirer); got <= 350 {
-			t.Errorf("after year %d a report weighs %d", n+1, got)
+			t.Errorf("year %d: got weight %d, want more than 350", n+1, got)
 		}
 		network.now += 366 * day
 	}
@@ -151,19 +149,19 @@ func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 	}
 	want := precision(honest)
 	if got := precision(liar); want == 1000 || got != want {
-		t.Errorf("with 50,000 more reports before a lost complaint its precision is %d, and %d without", got, want)
+		t.Errorf("with 50,000 more reports before a lost complaint: got precision %d, want %d", got, want)
 	}
 	liar.reportMany(acquirer, 51_000, 101_000)
 	if got := precision(liar); got != want {
-		t.Errorf("with 50,000 more reports after the lost complaint its precision is %d, and %d without", got, want)
+		t.Errorf("with 50,000 more reports after the lost complaint: got precision %d, want %d", got, want)
 	}
 }
 
-// liftAll lifts the listings of whole commands as errors, on behalf of their reporter. Firsts are
-// the first listings of these commands, and perCommand is the number of listings in a command.
-func (network *testNetwork) liftAll(author actor, perCommand int, firsts ...ListingID) {
+// liftAll lifts the listings of whole commands as errors. firstIDs holds the first listing of each
+// command, and perCommand is the number of listings per command.
+func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...ListingID) {
 	network.t.Helper()
-	for _, id := range firsts {
+	for _, id := range firstIDs {
 		var items []Item
 		var bodies []Body
 		for n := range perCommand {
@@ -177,14 +175,14 @@ func (network *testNetwork) liftAll(author actor, perCommand int, firsts ...List
 func TestLiftedImportCountsAsOneError(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.confirmAll(wallet, network.reportMany(acquirer, 0, 10)...)
-	wrong := network.reportMany(acquirer, 100, 100+4*MaxItems)
-	network.confirmAll(wallet, wrong[0]) // somebody has confirmed one of the wrong reports
+	wrongIDs := network.reportMany(acquirer, 100, 100+4*MaxItems)
+	network.confirmAll(wallet, wrongIDs[0]) // somebody has confirmed one of the wrong reports
 	network.now += 60 * hour
-	network.liftAll(acquirer, MaxItems, wrong[0], wrong[2])
-	network.now += 30 * hour // the import was interrupted
-	network.liftAll(acquirer, MaxItems, wrong[1], wrong[3])
+	network.liftAll(acquirer, MaxItems, wrongIDs[0], wrongIDs[2])
+	network.now += 30 * hour // the lifting is interrupted
+	network.liftAll(acquirer, MaxItems, wrongIDs[1], wrongIDs[3])
 	if r := network.reputation(acquirer); r.Reported != 10 || r.Errors != 1 || r.GoodReports() != 9 {
-		t.Errorf("%+v, of which %d are good", r, r.GoodReports())
+		t.Errorf("got %+v with %d good reports, want 10 reports, 1 error and 9 good", r, r.GoodReports())
 	}
 	network.now += 80 * day
 	network.liftAll(acquirer, 100, network.reportMany(acquirer, 10_000, 10_100)...)
@@ -206,18 +204,18 @@ func TestReportsOfDifferentMonthsAreSeparateImports(t *testing.T) {
 		}
 	}
 	if r.Errors != 12 {
-		t.Errorf("the imports of twelve months that are taken back together count %d errors", r.Errors)
+		t.Errorf("twelve monthly imports undone together: got %d errors, want 12", r.Errors)
 	}
 	r.Errors += r.UndoneImport.countReport(foundingTime+370*day, foundingTime+402*day)
 	r.Errors += r.UndoneImport.countReport(foundingTime+370*day, foundingTime+402*day)
 	if r.Errors != 14 {
-		t.Errorf("two reports that are taken back two days later count %d errors", r.Errors-12)
+		t.Errorf("two reports undone two days later: got %d errors, want 2", r.Errors-12)
 	}
 }
 
 func TestWeeklyWithdrawalsCostWeight(t *testing.T) {
 	for _, reason := range []LiftReason{LiftError, LiftWithdrawn} {
-		reportEachFriday(t, reason)
+		testWeeklyReportAndLift(t, reason)
 	}
 }
 
@@ -228,11 +226,11 @@ func TestWithdrawnImportCountsAsOneError(t *testing.T) {
 		network.lift(acquirer, ListingID{Leaf: id.Leaf, Item: n}, LiftWithdrawn)
 	}
 	if r := network.reputation(acquirer); r.Reported != 0 || r.Errors != 1 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want no reports and 1 error", r)
 	}
 }
 
-func reportEachFriday(t *testing.T, reason LiftReason) {
+func testWeeklyReportAndLift(t *testing.T, reason LiftReason) {
 	network := newNetworkAtNewestProtocol(t)
 	for week := range 8 {
 		r := reportOn(KindMerchant, 7, network.now)
@@ -243,41 +241,42 @@ func reportEachFriday(t *testing.T, reason LiftReason) {
 		network.lift(acquirer, id, reason)
 		network.now += 4 * day
 		if got := network.reportWeight(acquirer); week >= 3 && got >= 350 {
-			t.Errorf("%s: after week %d its report still weighs %d", reason, week+1, got)
+			t.Errorf("%s, week %d: got weight %d, want less than 350", reason, week+1, got)
 		}
 	}
 }
 
-// undoAll takes back the listings of whole commands, with one undo for each. See liftAll.
-func (network *testNetwork) undoAll(author actor, keys, perCommand int, abuse bool, firsts ...ListingID) {
+// undoAll undoes the listings of whole commands, with one Undo per command. perCommand and firstIDs
+// are as in liftAll.
+func (network *testNetwork) undoAll(author actor, keyCount, perCommand int, abuse bool, firstIDs ...ListingID) {
 	network.t.Helper()
-	for _, id := range firsts {
-		p := &Undo{Reporter: acquirer.id, From: firsts[0].Leaf, To: firsts[len(firsts)-1].Leaf + 1, IsAbuse: abuse}
+	for _, id := range firstIDs {
+		p := &Undo{Reporter: acquirer.id, From: firstIDs[0].Leaf, To: firstIDs[len(firstIDs)-1].Leaf + 1, IsAbuse: abuse}
 		for n := range uint16(perCommand) {
 			p.Listings = append(p.Listings, ListingID{Leaf: id.Leaf, Item: n})
 		}
-		network.mustAccept(network.command(author, keys, p), nil)
+		network.mustAccept(network.command(author, keyCount, p), nil)
 	}
 }
 
 func TestUndoneImportWithComplaintsCountsAsOneError(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.confirmAll(wallet, network.reportMany(acquirer, 0, 20)...)
-	wrong := network.reportMany(acquirer, 1000, 1000+2*MaxItems)
+	wrongIDs := network.reportMany(acquirer, 1000, 1000+2*MaxItems)
 	for n := range uint16(3) {
-		if got := network.fileComplaint(wallet, ListingID{Leaf: wrong[0].Leaf, Item: 5 + n}, fmt.Sprint("complaint ", n), WrongFacts); got != "noted" {
-			t.Fatalf("complaint %d is %s", n, got)
+		if got := network.fileComplaint(wallet, ListingID{Leaf: wrongIDs[0].Leaf, Item: 5 + n}, fmt.Sprint("complaint ", n), WrongFacts); got != "noted" {
+			t.Fatalf("complaint %d: got %s, want noted", n, got)
 		}
 	}
 	network.now += 2 * day
 	for range 2 { // the user runs the undo twice
-		network.undoAll(acquirer, 1, MaxItems, false, wrong...)
+		network.undoAll(acquirer, 1, MaxItems, false, wrongIDs...)
 	}
 	if r := network.reputation(acquirer); r.Reported != 20 || r.Errors != 1 || r.GoodReports() != 19 || r.Loss.Reason != LostByUndo {
 		t.Errorf("%d reports are good: %+v", r.GoodReports(), r)
 	}
 	for range 2 {
-		network.undoAll(hub, 2, MaxItems, true, wrong...)
+		network.undoAll(hub, 2, MaxItems, true, wrongIDs...)
 	}
 	before, _, lost := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
 	if r := network.reputation(acquirer); r.Errors != 2*MaxItems || r.Loss.Reason != LostByAbuse || !lost || before != 1000 {
@@ -294,32 +293,32 @@ func TestEachReportOfAnAbuseCountsAsAnError(t *testing.T) {
 	}
 }
 
-// One confirmed report makes up to [GoodReportsPerConfirmation] of its reporter's reports count as good. A
-// second confirmation of the same report changes nothing.
+// One confirmation makes up to [GoodReportsPerConfirmation] reports count as good. A second
+// confirmation of the same report changes nothing.
 func TestSecondConfirmationOfAReportHasNoEffect(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	ids := network.reportMany(acquirer, 0, 30)
 	network.confirmAll(wallet, ids[0])
 	network.confirmAll(hub, ids[0])
 	if r := network.reputation(acquirer); r.Reported != 30 || r.GoodReports() != GoodReportsPerConfirmation {
-		t.Errorf("%d are good of %+v", r.GoodReports(), r)
+		t.Errorf("got %d good reports, want GoodReportsPerConfirmation: %+v", r.GoodReports(), r)
 	}
 	network.lift(hub, ids[0], LiftError)
 	if r := network.reputation(acquirer); r.GoodReports() != 0 || r.Errors != 1 {
-		t.Errorf("after it was an error, %d are good of %+v", r.GoodReports(), r)
+		t.Errorf("after the lift: got %d good reports, want 0 and 1 error: %+v", r.GoodReports(), r)
 	}
 	id := ListingID{Leaf: ids[0].Leaf, Item: 1}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	network.answerComplaint(acquirer, "one", Confirm)
 	network.answerComplaint(hub, "one", Uphold)
 	if r := network.reputation(acquirer); r.GoodReports() != GoodReportsPerConfirmation-1 {
-		t.Errorf("after the hub has upheld another, %d are good of %+v", r.GoodReports(), r)
+		t.Errorf("after an upheld listing: got %d good reports, want GoodReportsPerConfirmation-1: %+v", r.GoodReports(), r)
 	}
 }
 
-// A list that is updated every night drops some of its newest records. The reporter withdraws their
-// listings, and this must not lower its weight.
-func TestOccasionalWithdrawalsAreNoError(t *testing.T) {
+// A nightly import often drops a few recent records. Withdrawing their listings must not lower the
+// reporter's weight.
+func TestOccasionalWithdrawalsAreNotErrors(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	for n := range uint64(6) {
 		id := network.reportMany(acquirer, n, n+1)[0]
@@ -339,8 +338,8 @@ func TestOccasionalWithdrawalsAreNoError(t *testing.T) {
 	}
 }
 
-// A reporter keeps its good reports and errors when its network is raised to protocol 8. So its
-// reports weigh the same under the new rules.
+// Raising the network to protocol 8 preserves a reporter's good reports and errors, and therefore
+// its weight.
 func TestRaisingTheProtocolKeepsTheWeightOfReporters(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(firstProtocolWithConfirmations - 1)
@@ -348,11 +347,11 @@ func TestRaisingTheProtocolKeepsTheWeightOfReporters(t *testing.T) {
 	for n := range uint16(10) {
 		network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: n}, LiftError)
 	}
-	previous := network.reportWeight(acquirer)
+	weightBefore := network.reportWeight(acquirer)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: firstProtocolWithConfirmations}), nil)
 	network.reportMany(acquirer, 1000, 1100)
-	if got := network.reportWeight(acquirer); previous != 366 || got != previous {
-		t.Errorf("its reports weighed %d, and weigh %d now: %+v", previous, got, network.reputation(acquirer))
+	if got := network.reportWeight(acquirer); weightBefore != 366 || got != weightBefore {
+		t.Errorf("got weight %d before and %d after the raise, want 366: %+v", weightBefore, got, network.reputation(acquirer))
 	}
 }
 
@@ -360,27 +359,27 @@ func TestReputationNamesTheReasonOfALoss(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	p := PolicyOf(ProtocolVersion)
 	if _, _, lost := p.LostWeight(network.reputation(acquirer)); lost {
-		t.Error("it has lost weight without a report")
+		t.Error("a reporter without reports has lost weight")
 	}
 	ids := network.reportMany(acquirer, 0, 4)
 	leaf := uint64(len(network.log))
 	network.lift(hub, ids[0], LiftError)
 	network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: 1}, LiftError)
 	r := network.reputation(acquirer)
-	if before, now, lost := p.LostWeight(r); !lost || before != 1000 || now != 714 || r.Loss.Reason != LostByError || r.Loss.Leaf != leaf {
-		t.Errorf("from %d to %d, %t: %+v", before, now, lost, r.Loss)
+	if before, after, lost := p.LostWeight(r); !lost || before != 1000 || after != 714 || r.Loss.Reason != LostByError || r.Loss.Leaf != leaf {
+		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.Loss)
 	}
 	network.now += 2 * hour
 	leaf = uint64(len(network.log)) + 1
 	network.fileComplaint(wallet, ListingID{Leaf: ids[0].Leaf, Item: 2}, "one", WrongFacts)
 	network.answerComplaint(acquirer, "one", Concede)
 	r = network.reputation(acquirer)
-	if before, now, lost := p.LostWeight(r); !lost || before != 714 || now != 625 || r.Loss.Reason != LostByComplaint || r.Loss.Leaf != leaf {
-		t.Errorf("from %d to %d, %t: %+v", before, now, lost, r.Loss)
+	if before, after, lost := p.LostWeight(r); !lost || before != 714 || after != 625 || r.Loss.Reason != LostByComplaint || r.Loss.Leaf != leaf {
+		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.Loss)
 	}
 }
 
-// The three examples in docs/sharing.md must have the numbers that this package computes.
+// The numbers in the three examples of docs/sharing.md must match the code.
 func TestExamplesInTheDocsAreRight(t *testing.T) {
 	text, err := os.ReadFile("../docs/sharing.md")
 	if err != nil {
@@ -392,8 +391,8 @@ func TestExamplesInTheDocsAreRight(t *testing.T) {
 		r := network.reputation(acquirer)
 		report := testReport{by: "acquirer", tier: 2, kind: KindMerchant, change: func(s *Standing) { s.Reputation = r }}.standing()
 		weight := p.Weigh(foundingTime, []*Standing{report})
-		good := uint64(p.Trust) + r.GoodReports()
-		row := fmt.Sprintf("| %s | %d / (%d + 4 × %d) = %d ‰ | %d | `%s` |", title, good, good, r.Errors, p.Precision(r), weight.Confidence, weight.AtMost)
+		goodCount := uint64(p.Trust) + r.GoodReports()
+		row := fmt.Sprintf("| %s | %d / (%d + 4 × %d) = %d ‰ | %d | `%s` |", title, goodCount, goodCount, r.Errors, p.Precision(r), weight.Confidence, weight.AtMost)
 		if !strings.Contains(string(text), "\n"+row+"\n") {
 			t.Errorf("the page lacks this row:\n%s", row)
 		}
@@ -409,8 +408,8 @@ func TestExamplesInTheDocsAreRight(t *testing.T) {
 	for n := range uint64(20) {
 		network.confirmAll(wallet, network.reportMany(acquirer, 20*n, 20*n+20)[0])
 	}
-	wrong := network.reportMany(acquirer, 1000, 1000+6*MaxItems)
+	wrongIDs := network.reportMany(acquirer, 1000, 1000+6*MaxItems)
 	network.now += 2 * day
-	network.liftAll(acquirer, MaxItems, wrong...)
+	network.liftAll(acquirer, MaxItems, wrongIDs...)
 	checkExample("An institution with 400 good reports takes back an import of 3,000 merchants")
 }

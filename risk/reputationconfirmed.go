@@ -1,11 +1,11 @@
 package risk
 
-// If another institution or the hub confirms a report, the reporter's number of good reports grows.
-// So that each report is confirmed only once, the state gets a [FindingRecord] about it. In this
-// record, the institution is zero, and the result is the number of reports that now count as good.
+// When another institution or the hub confirms a report, the reporter's number of good reports
+// grows. A special [FindingRecord] ensures that each report is confirmed only once. Its Reporter is
+// zero, and its Result is the number of reports that the confirmation turned into good reports.
 
-// confirmationRecord returns a record with only the key fields. All listings of a case have the
-// same record.
+// confirmationRecord returns that special record for l, with only its key set. All listings of a
+// case share one record.
 func (l *Listing) confirmationRecord() *FindingRecord {
 	if l.Case != nil && len(l.Case.Members) > 0 {
 		return &FindingRecord{Target: l.Case.ID()}
@@ -13,9 +13,9 @@ func (l *Listing) confirmationRecord() *FindingRecord {
 	return &FindingRecord{Target: l.ID}
 }
 
-// countConfirmed counts a report as confirmed, because another institution has found it right, or
-// because the hub has upheld it against a complaint. Further confirmations of the same report
-// change nothing.
+// countConfirmed counts a report as confirmed. It is called when another institution agrees with
+// the report, or when the hub upholds it against a complaint. Repeated confirmations have no
+// effect.
 func (s *step) countConfirmed(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.Item.Origin.Kind != OriginOwn || l.clearedPhase() != 0 {
 		return nil
@@ -35,8 +35,7 @@ func (s *step) countConfirmed(l *Listing) error {
 	return s.Put(Change{Key: record.key(), New: record.appendTo(nil), NewDue: record.Until})
 }
 
-// cancelConfirmation cancels the confirmation of a report that was wrong, or that its reporter withdrew soon
-// after.
+// cancelConfirmation reverts countConfirmed for a report that was wrong or was withdrawn early.
 func (s *step) cancelConfirmation(l *Listing) {
 	record := l.confirmationRecord()
 	raw, err := s.load(record.key(), record.read)

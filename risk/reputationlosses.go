@@ -1,42 +1,41 @@
 package risk
 
-// The reputation of a reporter is the number of its good reports and of its errors. From protocol 8
-// on, these rules decide how reports count. No rule needs the words of a listing, so a replay of
-// the ledger without bodies computes the same numbers.
+// A reporter's reputation consists of its numbers of good reports and of errors. These constants
+// define how reports count from protocol 8 on. None of the rules reads a listing's body, so a
+// replay of the ledger without bodies computes the same numbers.
 
 const (
-	// GoodReportsPerConfirmation is the number of a reporter's reports that count as good once another
-	// institution or the hub has confirmed one of them. The number is more than one, because others
-	// look at few reports. Without a confirmation, no report counts as good. Otherwise a reporter
-	// could report any number of invented subjects, and nobody would ever complain about them.
+	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another
+	// institution or the hub confirms one of them. It is greater than one because few reports are
+	// ever reviewed. Without confirmations no report counts as good. Otherwise a reporter could
+	// build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// SecondUndoDays is the time after the undo of an import in which the undo of another import
-	// costs more: each of its reports counts as an error.
+	// SecondUndoDays is the probation period after an import is undone. If another import is undone
+	// in this period, each of its reports counts as an error.
 	SecondUndoDays = 90
 
-	// EarlyLiftDays is the time after a report in which its reporter can lift it at a lower cost:
-	// many such lifts can count together as one error.
+	// EarlyLiftDays is the grace period after a report. Many reports that their reporter lifts
+	// within this period can count as a single error.
 	EarlyLiftDays = 7
 
-	// A list that is updated every night drops some of its newest records. So all withdrawals
-	// within withdrawalPeriodMillis count as one error at most. If the reporter has withdrawn
-	// nothing for SecondUndoDays before this period, they count as an error only if there are at
-	// least minCountedWithdrawals. The period is shorter than a week. Otherwise an institution
-	// could list a competitor every Friday and withdraw the listing, and all this would count as
-	// one error.
+	// A nightly import often drops a few recent records, so all withdrawals within
+	// withdrawalPeriodMillis count as at most one error. If there was no such period in the
+	// preceding SecondUndoDays, even that error needs minCountedWithdrawals withdrawals.
+	//
+	// The period is shorter than a week. Otherwise an institution could list a competitor every
+	// Friday and withdraw the listing again, at the total cost of one error.
 	withdrawalPeriodMillis = 6 * dayMillis
 	minCountedWithdrawals  = 20
 
-	// The first lost complaint of a year counts maxFirstLossErrors at most. After it, reports of a
-	// new institution still weigh enough to advise a step-up. The first two lost complaints
-	// together count minTwoLossErrors at least. After them, these reports weigh too little for a
-	// step-up.
+	// The first lost complaint of a year costs at most maxFirstLossErrors, so a new institution's
+	// reports still weigh enough for step_up. The first two lost complaints together cost at least
+	// minTwoLossErrors, which drops the reports below that weight.
 	maxFirstLossErrors, minTwoLossErrors = 2, 5
 
-	yearMillis      = 365 * dayMillis
-	oneImportMillis = dayMillis // reports within this time of the first are one import
-	oneLossMillis   = dayMillis // losses for one reason within this time are one loss
+	yearMillis         = 365 * dayMillis
+	importWindowMillis = dayMillis // reports this close to the first are one import
+	lossWindowMillis   = dayMillis // losses this close together can be merged
 )
 
 // LostComplaints counts the complaints that the reporter has lost within a year. The year begins
@@ -53,16 +52,16 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
-// TakenBackImport describes the last import whose reports were taken back, by the reporter or by the hub
-// in its place. [Reputation] has two of them: one for undone imports, and one for single reports
-// that the reporter has lifted as errors. They are separate, because an institution corrects single
-// reports all year, and this must not make the undo of an import expensive.
+// TakenBackImport describes the last import whose reports were retracted, by the reporter or by the
+// hub. [Reputation] tracks undone imports and reports lifted as errors in two separate values.
+// Institutions correct single reports all year, and that must not make undoing an import more
+// expensive.
 type TakenBackImport struct {
-	ReportedAt          int64  // when the first report that was taken back was made
-	TakenBackAt         int64  // when the import was first taken back; zero if none was
-	UncountedReports    uint64 // number of these reports that have not counted as errors
-	CountsEachReport    bool   // each of these reports counts as an error
-	HasCountedComplaint bool   // a complaint about one of the reports has counted
+	ReportedAt          int64  // when the first retracted report was made
+	TakenBackAt         int64  // time of the first retraction; zero if none
+	UncountedReports    uint64 // retracted reports not charged as errors
+	CountsEachReport    bool   // every retracted report is charged as an error
+	HasCountedComplaint bool   // a complaint about the import was charged
 	HasSeveralReports   bool   // the import had more than one report
 }
 
@@ -96,17 +95,17 @@ func (t *TakenBackImport) read(r *reader) {
 	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&takenBackEach != 0, flags&takenBackDisputed != 0, flags&takenBackSeveral != 0
 }
 
-// isSameImport reports whether a report that was made at reportedAt belongs to this import. The
-// report can be newer than the undo of the import, because the corrected list can be wrong again.
+// isSameImport reports whether a report made at reportedAt belongs to this import. The report may
+// be newer than the import's undo, because the corrected list can be wrong again.
 func (t *TakenBackImport) isSameImport(reportedAt int64) bool {
-	return t.TakenBackAt != 0 && max(reportedAt-t.ReportedAt, t.ReportedAt-reportedAt) <= oneImportMillis
+	return t.TakenBackAt != 0 && max(reportedAt-t.ReportedAt, t.ReportedAt-reportedAt) <= importWindowMillis
 }
 
-// countReport counts a report that is taken back, and returns the number of new errors. A whole
-// import counts as one error. Otherwise a reporter would leave a wrong list in force, so that its
-// other reports do not lose weight. Reports that were made over a longer time are several imports,
-// so that a year of wrong reports does not count as one error.
-func (t *TakenBackImport) countReport(reportedAt, now int64) (errors uint64) {
+// countReport records a retracted report and returns the number of errors to charge. A whole import
+// normally costs one error, so that a reporter has no incentive to leave a wrong list in force.
+// Reports more than a day apart are separate imports, so that a year of wrong reports costs more
+// than one error.
+func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64) {
 	switch {
 	case t.isSameImport(reportedAt):
 		t.HasSeveralReports = true
@@ -114,27 +113,27 @@ func (t *TakenBackImport) countReport(reportedAt, now int64) (errors uint64) {
 			t.UncountedReports++
 			return 0
 		}
-	case t.TakenBackAt != 0 && now-t.TakenBackAt < oneImportMillis: // another import, undone with the first or soon after it
+	case t.TakenBackAt != 0 && now-t.TakenBackAt < importWindowMillis: // a different import, undone at about the same time
 		t.ReportedAt = reportedAt
-	default: // after a single report, this is not a second import
+	default: // a single retracted report starts no probation
 		isSecondImport := (t.HasSeveralReports || t.CountsEachReport) && now-t.TakenBackAt < SecondUndoDays*dayMillis
 		*t = TakenBackImport{ReportedAt: reportedAt, TakenBackAt: now, CountsEachReport: isSecondImport}
 	}
 	return 1
 }
 
-// Withdrawals counts the withdrawals of reports that were less than [EarlyLiftDays] old. Together they
-// are one error at most.
+// Withdrawals counts withdrawn reports that were less than [EarlyLiftDays] old. One period's
+// withdrawals cost at most one error.
 type Withdrawals struct {
 	Since int64 // time of the first withdrawal
-	Left  uint8 // further withdrawals until all count as one error; zero if they do
+	Left  uint8 // withdrawals until the error is charged; zero afterwards
 }
 
 // add counts a withdrawal and returns the number of new errors.
-func (w *Withdrawals) add(now int64) (errors uint64) {
-	switch since := now - w.Since; {
-	case w.Since != 0 && since < withdrawalPeriodMillis:
-	case w.Since != 0 && since < SecondUndoDays*dayMillis:
+func (w *Withdrawals) add(now int64) (errorCount uint64) {
+	switch elapsed := now - w.Since; {
+	case w.Since != 0 && elapsed < withdrawalPeriodMillis:
+	case w.Since != 0 && elapsed < SecondUndoDays*dayMillis:
 		*w = Withdrawals{Since: now, Left: 1}
 	default:
 		*w = Withdrawals{Since: now, Left: minCountedWithdrawals}
@@ -153,12 +152,12 @@ type LossReason uint8
 
 // The reasons.
 const (
-	LostByComplaint  LossReason = 1 // it has lost a complaint
+	LostByComplaint  LossReason = 1 // the reporter lost a complaint
 	LostByError      LossReason = 2 // a listing was lifted as an error
-	LostByUndo       LossReason = 3 // reports were taken back with an undo
+	LostByUndo       LossReason = 3 // reports were undone
 	LostBySecondUndo LossReason = 4 // a second import was undone within [SecondUndoDays]
-	LostByAbuse      LossReason = 5 // the hub called an import abuse, so each report counts
-	LostByWithdrawal LossReason = 6 // too many new reports were withdrawn; see [Withdrawals]
+	LostByAbuse      LossReason = 5 // the hub flagged an import as abuse
+	LostByWithdrawal LossReason = 6 // too many early withdrawals; see [Withdrawals]
 	lossReasonCount  LossReason = 7
 )
 
@@ -167,22 +166,22 @@ var lossReasonNames = [lossReasonCount]string{LostByComplaint: "complaint_lost",
 
 func (l LossReason) String() string { return nameOf(lossReasonNames[:], uint8(l), "reason of a loss") }
 
-// WeightLoss is the last event after which a reporter's reports weighed less. Several events with
-// one reason within a day are one loss.
+// WeightLoss describes the last event that lowered the weight of a reporter's reports. Events with
+// the same reason within a day are merged.
 type WeightLoss struct {
-	Leaf        uint64 // leaf of the first command that caused the loss
+	Leaf        uint64 // ledger index of the first command involved
 	At          int64
 	Reason      LossReason // zero if there was none since protocol 8
 	GoodReports uint64     // number of good reports before the loss
 	Errors      uint64     // number of errors before the loss
 }
 
-// isSameLoss reports whether a further loss with this reason belongs to the last one. All reasons
-// about undone imports belong together. While an import is being undone, it can turn out that it is
-// the second one within [SecondUndoDays], or the hub can call it an abuse.
+// isSameLoss reports whether a loss with the given reason can be merged into l. The three reasons
+// that concern undone imports count as one, because an undo in progress can turn out to be a second
+// undo or an abuse.
 func (l *WeightLoss) isSameLoss(reason LossReason) bool {
-	undone := func(r LossReason) bool { return r >= LostByUndo && r <= LostByAbuse }
-	return l.Reason == reason || undone(l.Reason) && undone(reason)
+	isUndo := func(r LossReason) bool { return r >= LostByUndo && r <= LostByAbuse }
+	return l.Reason == reason || isUndo(l.Reason) && isUndo(reason)
 }
 
 func (l *WeightLoss) appendTo(dst []byte) []byte {

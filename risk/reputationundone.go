@@ -1,10 +1,10 @@
 package risk
 
-// recordLoss returns the reputation of a reporter whose reports are about to weigh less. It records
-// the present numbers in [Reputation.Loss].
+// recordLoss saves a reporter's current counts in [Reputation.Loss] and returns the reputation.
+// Call it before charging errors to the reporter.
 func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 	r := s.loadReputation(reporter)
-	if r.Loss.isSameLoss(reason) && s.now-r.Loss.At < oneLossMillis {
+	if r.Loss.isSameLoss(reason) && s.now-r.Loss.At < lossWindowMillis {
 		r.Loss.Reason = max(r.Loss.Reason, reason)
 	} else {
 		r.Loss = WeightLoss{Leaf: s.leaf, At: s.now, Reason: reason, GoodReports: r.GoodReports(), Errors: r.Errors}
@@ -12,71 +12,70 @@ func (s *step) recordLoss(reporter ID, reason LossReason) *Reputation {
 	return r
 }
 
-// countLostComplaint counts a complaint that a reporter has lost, with the errors of
+// countLostComplaint charges the reporter of l for a lost complaint. errorCount comes from
 // [countComplaintErrors].
-func (s *step) countLostComplaint(l *Listing, errors uint64) {
+func (s *step) countLostComplaint(l *Listing, errorCount uint64) {
 	if l.IsLink() {
 		return
 	}
 	if s.net.Protocol < firstProtocolWithConfirmations {
-		s.countReports(l.Reporter, 0, errors)
-	} else if errors > 0 {
-		s.recordLoss(l.Reporter, LostByComplaint).countLostComplaint(errors, s.now)
+		s.countReports(l.Reporter, 0, errorCount)
+	} else if errorCount > 0 {
+		s.recordLoss(l.Reporter, LostByComplaint).countLostComplaint(errorCount, s.now)
 		s.cancelConfirmation(l)
 	}
 }
 
-// countComplaintEnd counts the end of a complaint that somebody has answered, for or against the reporter.
-func (s *step) countComplaintEnd(l *Listing, end ComplaintState, errors uint64) error {
+// countComplaintEnd updates the reporter's reputation when an answer closes a complaint.
+func (s *step) countComplaintEnd(l *Listing, endState ComplaintState, errorCount uint64) error {
 	switch {
 	case l.IsLink():
-	case end == Upheld:
-		s.countLostComplaint(l, errors) // zero errors, but older protocols write a record
+	case endState == Upheld:
+		s.countLostComplaint(l, errorCount) // zero errors, but older protocols write a record
 		return s.countConfirmed(l)
-	case end == Milder && errors > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // the listing stays, so the complaint is not lost
-		s.recordLoss(l.Reporter, LostByComplaint).Errors += errors
+	case endState == Milder && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // the listing stays, so the complaint is not lost
+		s.recordLoss(l.Reporter, LostByComplaint).Errors += errorCount
 	default:
-		s.countLostComplaint(l, errors)
+		s.countLostComplaint(l, errorCount)
 	}
 	return nil
 }
 
 // countConcession counts a complaint that a reporter concedes by lifting its listing.
-func (s *step) countConcession(l *Listing, errors uint64, reason LiftReason) {
+func (s *step) countConcession(l *Listing, errorCount uint64, reason LiftReason) {
 	if reason == LiftError {
-		errors = max(errors, 1)
+		errorCount = max(errorCount, 1)
 		if s.net.Protocol < firstProtocolWithConfirmations {
-			errors-- // the lift counts one
+			errorCount-- // countLift charges one error itself
 		}
 	}
-	s.countLostComplaint(l, errors)
+	s.countLostComplaint(l, errorCount)
 }
 
-// countLostComplaint counts a lost complaint. The first two of a year together count
-// minTwoLossErrors at least, for whatever reason they were lost. If the reporter lost only one
-// complaint in the last such year, the errors of that complaint are removed when the next one is
-// lost.
-func (r *Reputation) countLostComplaint(errors uint64, now int64) {
-	c := &r.Complaints
-	if c.Count == 0 || now-c.Since >= yearMillis {
-		if c.Count == 1 {
-			r.Errors = subtract(r.Errors, c.Errors)
+// countLostComplaint charges a lost complaint. The first two lost complaints of a year together
+// cost at least minTwoLossErrors. If a year ended with only one lost complaint, its errors are
+// forgiven when the next complaint is lost.
+func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
+	complaints := &r.Complaints
+	if complaints.Count == 0 || now-complaints.Since >= yearMillis {
+		if complaints.Count == 1 {
+			r.Errors = subtract(r.Errors, complaints.Errors)
 		}
-		*c = LostComplaints{Since: now}
+		*complaints = LostComplaints{Since: now}
 	}
-	switch c.Count++; c.Count {
+	switch complaints.Count++; complaints.Count {
 	case 1:
-		errors = min(errors, maxFirstLossErrors)
+		errorCount = min(errorCount, maxFirstLossErrors)
 	case 2:
-		errors = max(errors, subtract(minTwoLossErrors, c.Errors))
+		errorCount = max(errorCount, subtract(minTwoLossErrors, complaints.Errors))
 	}
-	c.Errors, r.Errors = c.Errors+errors, r.Errors+errors
+	complaints.Errors, r.Errors = complaints.Errors+errorCount, r.Errors+errorCount
 }
 
-// countLift counts a listing that its reporter or the hub lifts. If conceded is true, the reporter
-// has lifted it to concede a complaint, and the complaint has counted already.
+// countLift updates the reporter's reputation when a listing is lifted. conceded is true if the
+// lift conceded a complaint, which has already been charged.
 func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
-	isNew := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < EarlyLiftDays*dayMillis
+	isEarly := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < EarlyLiftDays*dayMillis
 	switch {
 	case l.IsLink():
 	case s.net.Protocol < firstProtocolWithConfirmations:
@@ -84,24 +83,24 @@ func (s *step) countLift(l *Listing, reason LiftReason, conceded bool) {
 			s.countReports(l.Reporter, 0, 1)
 		}
 	case reason == LiftError && conceded:
-	case reason == LiftError && isNew:
+	case reason == LiftError && isEarly:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
 		r.countTakenBack(&r.LiftedImport, &r.UndoneImport, l, s.now)
 	case reason == LiftError:
 		s.recordLoss(l.Reporter, LostByError).Errors++
 		s.cancelConfirmation(l)
-	case isNew:
+	case isEarly:
 		r := s.loadReputation(l.Reporter)
-		if errors := r.Withdrawals.add(s.now); errors > 0 {
-			s.recordLoss(l.Reporter, LostByWithdrawal).Errors += errors
+		if errorCount := r.Withdrawals.add(s.now); errorCount > 0 {
+			s.recordLoss(l.Reporter, LostByWithdrawal).Errors += errorCount
 		}
 		s.cancelConfirmation(l)
 		s.loadReputation(l.Reporter).subtractReport(l)
 	}
 }
 
-// countUndone counts a report that an undo ends. It is called once for a case.
+// countUndone charges a report that an undo ends. It is called once per case, not per listing.
 func (s *step) countUndone(l *Listing) {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.IsLink() {
 		return
@@ -113,12 +112,12 @@ func (s *step) countUndone(l *Listing) {
 	}
 }
 
-// AfterUndo returns the reputation of a reporter after an undo has ended one of its reports. Now is
-// in milliseconds. Callers use AfterUndo to predict the precision that an undo will leave. They
-// call it for each report that the undo will end, but only once for a case, and pass the last
-// result to [Policy.Precision]. Withdrawn reports are left out, because they have counted already.
-// If another institution has confirmed a report, the undo costs more than predicted: the reports
-// that count as good because of this confirmation no longer do.
+// AfterUndo returns the reputation after the report l is undone at now, in Unix milliseconds.
+//
+// To predict the effect of an undo, call AfterUndo once per case that the undo will end, and pass
+// the last result to [Policy.Precision]. Skip withdrawn reports, which were already charged. The
+// prediction is too optimistic if an undone report was confirmed, because the undo also cancels the
+// confirmation.
 func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 	if !l.IsLink() {
 		r.countTakenBack(&r.UndoneImport, &r.LiftedImport, l, now)
@@ -126,26 +125,26 @@ func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 	return r
 }
 
-// countTakenBack counts a report that is undone or lifted as an error. SameKind is the record for
-// this kind of change, and otherKind is the record for the other. If some reports of an import are
-// undone and others are lifted, the import still counts as one error.
+// countTakenBack charges a report that is undone or lifted as an error. Undos and lifts are tracked
+// separately: sameKind is the tracker for this report, and otherKind is the other tracker. An
+// import that is partly undone and partly lifted still costs one error.
 func (r *Reputation) countTakenBack(sameKind, otherKind *TakenBackImport, l *Listing, now int64) {
-	errors := sameKind.countReport(l.ReportedAt, now)
-	if errors > 0 && !sameKind.CountsEachReport && otherKind.isSameImport(l.ReportedAt) && !otherKind.CountsEachReport {
-		sameKind.UncountedReports, errors = sameKind.UncountedReports+1, 0
+	errorCount := sameKind.countReport(l.ReportedAt, now)
+	if errorCount > 0 && !sameKind.CountsEachReport && otherKind.isSameImport(l.ReportedAt) && !otherKind.CountsEachReport {
+		sameKind.UncountedReports, errorCount = sameKind.UncountedReports+1, 0
 	}
 	if l.Disputed() && !sameKind.HasCountedComplaint { // an undo costs no less than conceding the complaint
 		sameKind.HasCountedComplaint = true
-		r.Errors = subtract(r.Errors, 1-errors) // the complaint counts instead of the import
+		r.Errors = subtract(r.Errors, 1-errorCount) // charge the complaint instead of the import
 		r.countLostComplaint(1, now)
 	} else {
-		r.Errors += errors
+		r.Errors += errorCount
 	}
 	r.subtractReport(l)
 }
 
-// countAbuse is called for a report of an undone import that the hub now calls abuse. If the undo
-// has not counted this report as an error, countAbuse does.
+// countAbuse charges an error for an undone report that the hub flags as abuse, unless the undo
+// already charged it.
 func (s *step) countAbuse(l *Listing) {
 	if s.net.Protocol < firstProtocolWithConfirmations {
 		return
@@ -159,7 +158,7 @@ func (s *step) countAbuse(l *Listing) {
 	r.Errors++
 }
 
-// subtractReport subtracts a report from its reporter's reports, because it was never good.
+// subtractReport removes l from the reporter's report counts.
 func (r *Reputation) subtractReport(l *Listing) {
 	if l.Item.Origin.Kind == OriginOwn {
 		r.Reported, r.UnconfirmedReports = subtract(r.Reported, 1), subtract(r.UnconfirmedReports, 1)

@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-// undoneImports are sequences of actions on imports with 30 wrong reports each, and the errors that
-// the reporter gets for them. A step has its hour, the action, and the number of the import.
-var undoneImports = []struct {
-	name   string
-	steps  []undoStep
-	errors uint64
+// undoScenarios lists scenarios and the errors that each should cost. Every import has 30 wrong
+// reports.
+var undoScenarios = []struct {
+	name       string
+	steps      []undoStep
+	wantErrors uint64
 }{
 	{"one import", []undoStep{{0, "list", 1}, {1, "undo", 1}}, 1},
 	{"two imports of a day, undone in their order", []undoStep{{0, "list", 1}, {20, "list", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
@@ -35,17 +35,16 @@ type undoStep struct {
 	importNumber int
 }
 
-// If an institution takes back all wrong lists of a day, they count as one error, in whatever order it
-// does so.
+// Undoing all wrong imports of one day costs one error, in any order.
 func TestImportsOfOneDayCountAsOneError(t *testing.T) {
 	const reportsPerImport = 30
-	for _, c := range undoneImports {
+	for _, c := range undoScenarios {
 		t.Run(c.name, func(t *testing.T) {
 			network, firstListings := newNetworkAtNewestProtocol(t), map[int]ListingID{}
-			founded := network.now
+			start := network.now
 			network.confirmAll(wallet, network.reportMany(acquirer, 0, 20)...)
 			for _, s := range c.steps {
-				network.now = founded + s.hour*hour
+				network.now = start + s.hour*hour
 				switch s.action {
 				case "list":
 					firstListings[s.importNumber] = network.reportMany(acquirer, uint64(s.importNumber)*1000, uint64(s.importNumber)*1000+reportsPerImport)[0]
@@ -59,15 +58,15 @@ func TestImportsOfOneDayCountAsOneError(t *testing.T) {
 					t.Fatalf("step %q is unknown", s.action)
 				}
 			}
-			if r := network.reputation(acquirer); r.Errors != c.errors {
-				t.Errorf("%d errors, want %d: %+v", r.Errors, c.errors, r)
+			if r := network.reputation(acquirer); r.Errors != c.wantErrors {
+				t.Errorf("%d errors, want %d: %+v", r.Errors, c.wantErrors, r)
 			}
 		})
 	}
 }
 
-// undoAndCompare undoes the first listings of a command, and compares the precision with the
-// prediction of AfterUndo.
+// undoAndCompare undoes the first count listings of a command, and verifies that AfterUndo
+// predicted the resulting precision.
 func (network *testNetwork) undoAndCompare(first ListingID, count int) {
 	network.t.Helper()
 	p, predicted := PolicyOf(ProtocolVersion), network.reputation(acquirer)
@@ -82,17 +81,16 @@ func (network *testNetwork) undoAndCompare(first ListingID, count int) {
 	}
 	network.undoAll(acquirer, 1, count, false, first)
 	if got, want := network.reputation(acquirer), p.Precision(predicted); p.Precision(got) != want {
-		network.t.Errorf("the undo of %d leaves a precision of %d, and %d was predicted: %+v", count, p.Precision(got), want, got)
+		network.t.Errorf("undo of %d listings: got precision %d, want the predicted %d: %+v", count, p.Precision(got), want, got)
 	}
 }
 
-// AfterUndo also counts the complaints about the undone listings.
 func TestAfterUndoCountsComplaints(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	for n := range uint64(2) {
 		id, name := network.reportMany(acquirer, 100*n, 100*n+5)[0], fmt.Sprint("complaint ", n)
 		if got := network.fileComplaint(wallet, id, name, WrongFacts); got != "noted" {
-			t.Fatalf("the complaint is %s", got)
+			t.Fatalf("filing: got %s, want noted", got)
 		}
 		network.undoAndCompare(id, 5)
 		network.now += 100 * day
@@ -102,7 +100,6 @@ func TestAfterUndoCountsComplaints(t *testing.T) {
 	}
 }
 
-// The reason of a loss must name the action that caused it.
 func TestLossReasonMatchesTheAction(t *testing.T) {
 	for want, act := range map[LossReason]func(network *testNetwork, id ListingID){
 		LostByError: func(network *testNetwork, id ListingID) { network.lift(acquirer, id, LiftError) },

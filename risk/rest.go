@@ -2,22 +2,21 @@ package risk
 
 import "math"
 
-// A place where stolen cards were used is often clean again long before its case ends, and its
-// customers would still have to verify their payments. So other institutions can report that their
-// customers' payments there end well again; see [FoundClean]. If enough institutions report this,
-// the case rests: its listings advise no more than observe. Each listing has the number of these
-// institutions. Any later change of the listing, such as the report of the next fraud, sets this
-// number to zero, so the case no longer rests.
+// A shop where stolen cards were used is often safe again long before its listings expire, yet its
+// customers would still have to verify every payment. Other institutions can therefore report that
+// payments there are legitimate again; see [FoundClean]. Once enough institutions agree, the case
+// is "at rest", and its advice is capped at observe. Any later change to the listing, such as a
+// report of new fraud, resets the count.
 
 const (
 	// firstProtocolWithRest is the first protocol in which cases can rest.
 	firstProtocolWithRest = 8
-	// codeOfRestingCases is the risk type of places where counterfeit cards are used without the
-	// merchant's will. Other cases never rest. For example, at a skimming point (where cards are
-	// copied) payments end well while the copying goes on, and a merchant who takes part in the
-	// fraud can make good payments to himself.
+	// codeOfRestingCases is the only risk code whose cases can rest. It means that counterfeit
+	// cards are used without the merchant's involvement. For other codes, good payments prove
+	// nothing: card skimming goes on while payments succeed, and a complicit merchant can make good
+	// payments to itself.
 	codeOfRestingCases uint16 = 44
-	// codeOfSkimming is the risk type of skimming points.
+	// codeOfSkimming is the risk code of places where cards are copied.
 	codeOfSkimming uint16 = 28
 	// minRest is the smallest [Policy.Rest]. It is more than two, so that two institutions cannot
 	// put a case to rest with false findings.
@@ -30,11 +29,12 @@ const (
 //
 //	u8 0x80 | i64 since | u8 institutions
 type CleanCount struct {
-	Since        int64 // [Listing.ChangedAt] at the time of the count, which is void after a later change
+	Since        int64 // [Listing.ChangedAt] when counted; a later change voids the count
 	Institutions uint8
 }
 
-// cleanMark begins a [CleanCount] in a listing's record. The flags of a [Case] are smaller.
+// cleanMark introduces a [CleanCount] in a listing's record. It is larger than any flags byte of a
+// [Case], so the two cannot be confused.
 const cleanMark = 0x80
 
 func (c *CleanCount) appendTo(dst []byte) []byte {
@@ -54,36 +54,35 @@ func (c *CleanCount) read(r *reader) {
 	}
 }
 
-// isAtRest reports whether the case of a listing rests, because enough institutions have found its
-// place clean.
+// isAtRest reports whether enough institutions have found the listed place clean.
 func (p *Policy) isAtRest(l *Listing) bool {
 	return p.Rest != 0 && l.Item.Code == codeOfRestingCases && l.Item.Origin.Kind != OriginAuthority &&
 		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.Rest
 }
 
-// limitPlaces returns the strictest advice that several reports can give together. Reports about
-// skimming points and places where stolen cards are used can lead to step_up at most, because most
-// payments there are good. Stricter advice needs the weight of the other reports. W is the weight
-// of all reports.
-func (p *Policy) limitPlaces(w *Weight, reports []reportWeight) Advice {
-	if p.Rest == 0 || w.AtMost <= StepUp || w.Authority {
-		return w.AtMost
+// limitPlaces returns the strictest advice that the reports can justify together. total is their
+// combined weight. Reports about places where cards are skimmed or stolen cards are used justify at
+// most step_up, because most payments there are good. Stricter advice must be justified by the
+// other reports alone.
+func (p *Policy) limitPlaces(total *Weight, reports []reportWeight) Advice {
+	if p.Rest == 0 || total.AtMost <= StepUp || total.Authority {
+		return total.AtMost
 	}
-	others, weightOfOthers := make([]reportWeight, 0, len(reports)), Weight{}
+	others, othersWeight := make([]reportWeight, 0, len(reports)), Weight{}
 	for _, r := range reports {
 		if !r.isPlace {
 			others = append(others, r)
 		}
 	}
 	if len(others) == len(reports) {
-		return w.AtMost
+		return total.AtMost
 	}
-	p.combine(&weightOfOthers, others)
-	return max(StepUp, p.atMost(&weightOfOthers))
+	p.combine(&othersWeight, others)
+	return max(StepUp, p.atMost(&othersWeight))
 }
 
-// validateCleanFinding refuses the finding [FoundClean] for listings whose case cannot rest. Nodes of an older
-// protocol refuse it in the same way, because they do not know the result.
+// validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It uses BadField, like
+// older nodes that do not know this result.
 func (s *step) validateCleanFinding(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeOfRestingCases {
 		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeOfRestingCases, firstProtocolWithRest)
@@ -91,13 +90,14 @@ func (s *step) validateCleanFinding(l *Listing) error {
 	return nil
 }
 
-// isCountedClean reports whether the earlier finding of an institution is among the [CleanCount] of a listing.
+// isCountedClean reports whether an institution's earlier finding is included in the listing's
+// [CleanCount].
 func (l *Listing) isCountedClean(earlier *FindingRecord) bool {
 	return earlier.Result == FoundClean && l.Clean.Since == l.ChangedAt && earlier.At >= l.ChangedAt
 }
 
-// countClean updates the [CleanCount] of a listing after an institution has changed its finding.
-// WasClean is true if its earlier finding was [FoundClean], and isClean if the new one is.
+// countClean updates a listing's [CleanCount] when an institution changes its finding. wasClean and
+// isClean say whether the old and the new finding are [FoundClean].
 func (s *step) countClean(id ListingID, wasClean, isClean bool) error {
 	if wasClean == isClean {
 		return nil

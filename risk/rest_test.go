@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// restNetwork is a network whose policy lets cases rest: their listings stop no payments after
-// three institutions have found the reported place clean. The network has five members, and the
-// first member has reported a terminal.
+// restNetwork is a network of five members, the first of which has reported a terminal. Under its
+// policy, the listing "rests" once three institutions find the terminal clean. A resting listing
+// stops no payments.
 type restNetwork struct {
 	*testNetwork
 	members []actor
@@ -15,7 +15,7 @@ type restNetwork struct {
 	report  report
 }
 
-// restMembers are further members, whose keys the tests can sign with.
+// restMembers are extra members whose keys the tests can sign with.
 var restMembers = func() (members []actor) {
 	for n := range 5 {
 		a := actorNamed(fmt.Sprintf("member %d", n), "1")
@@ -41,9 +41,9 @@ func newRestNetwork(t *testing.T) *restNetwork {
 }
 
 // sendFinding sends a finding about the terminal's listing, and returns its outcome.
-func (network *restNetwork) sendFinding(by actor, result FindingResult) Outcome {
+func (network *restNetwork) sendFinding(author actor, result FindingResult) Outcome {
 	network.t.Helper()
-	return network.mustAccept(network.command(by, 1, &Findings{List: []Finding{{network.listing, result}}}), nil).Outcomes[0]
+	return network.mustAccept(network.command(author, 1, &Findings{List: []Finding{{network.listing, result}}}), nil).Outcomes[0]
 }
 
 // strictestAdvice returns the strictest advice of the terminal's listings.
@@ -57,13 +57,13 @@ func (network *restNetwork) strictestAdvice() Advice {
 	return policy.Weigh(network.now, []*Standing{{Listing: *l, Body: network.report.body}}).AtMost
 }
 
-func TestThreeInstitutionsPutACaseToRestAndTheNextFraudWakesIt(t *testing.T) {
+func TestCaseRestsAfterThreeCleanFindingsUntilNextFraud(t *testing.T) {
 	network := newRestNetwork(t)
 	if out := network.sendFinding(network.members[0], FoundClean); out.Refusal != NotPermitted {
-		t.Errorf("the reporter finds its own listing clean: %+v", out)
+		t.Errorf("finding on the reporter's own listing: got %+v, want not_permitted", out)
 	}
-	for n, by := range []int{1, 1, 2, 1, 2} {
-		network.sendFinding(network.members[by], FoundClean)
+	for n, member := range []int{1, 1, 2, 1, 2} {
+		network.sendFinding(network.members[member], FoundClean)
 		if got := network.strictestAdvice(); got != StepUp {
 			t.Fatalf("after %d findings of only two institutions, the advice is %s", n+1, got)
 		}
@@ -72,13 +72,13 @@ func TestThreeInstitutionsPutACaseToRestAndTheNextFraudWakesIt(t *testing.T) {
 	if got := network.strictestAdvice(); got != Observe {
 		t.Fatalf("after the findings of three institutions, the advice is %s", got)
 	}
-	network.sendFinding(network.members[3], FoundRight) // it has changed its mind
+	network.sendFinding(network.members[3], FoundRight) // the member changes its finding
 	if got := network.strictestAdvice(); got != StepUp {
 		t.Errorf("after one of the three has changed its finding, the advice is %s", got)
 	}
 	network.sendFinding(network.members[4], FoundClean)
 	if got := network.strictestAdvice(); got != Observe {
-		t.Fatalf("after the finding of another third institution, the advice is %s", got)
+		t.Fatalf("after the finding of a replacement institution, the advice is %s", got)
 	}
 	network.now += day
 	network.report.body.OccurredTo, network.report.item.SourceDate = network.now, network.now
@@ -87,8 +87,8 @@ func TestThreeInstitutionsPutACaseToRestAndTheNextFraudWakesIt(t *testing.T) {
 		t.Errorf("after the next fraud the advice is %s", got)
 	}
 	network.now += day
-	for _, by := range network.members[1:4] {
-		if out := network.sendFinding(by, FoundClean); out.Status != Noted {
+	for _, member := range network.members[1:4] {
+		if out := network.sendFinding(member, FoundClean); out.Status != Noted {
 			t.Errorf("after the next fraud, an institution cannot repeat its finding: %+v", out)
 		}
 	}
@@ -103,7 +103,7 @@ func TestOnlyPlacesWhereStolenCardsAreUsedCanRest(t *testing.T) {
 	network.publish(network.members[0], 1, network.report)
 	network.listing = ListingID{Leaf: network.lastLeaf()}
 	if out := network.sendFinding(network.members[1], FoundClean); out.Refusal != BadField {
-		t.Errorf("a skimming point is found clean: %+v", out)
+		t.Errorf("clean finding on a skimming point: got %+v, want bad_field", out)
 	}
 }
 
@@ -133,32 +133,32 @@ func TestTwoInstitutionsAreNotEnoughForRest(t *testing.T) {
 	}
 }
 
-// If cases can rest, reports about skimming points and places where stolen cards are used lead to
-// step_up at most, unless an authority has made one of them.
+// If the policy enables Rest, reports about places where cards are skimmed (28) or stolen cards are
+// used (44) justify at most step_up. An authority's report is exempt.
 func TestPlacesOfFraudLeadToStepUpAtMost(t *testing.T) {
 	authority := func(s *Standing) { s.ByHub, s.Listing.Item.Origin = true, OriginNamed(OriginAuthority, "a court") }
 	for name, c := range map[string]struct {
-		reports       []testReport
-		without, with Advice
+		reports                       []testReport
+		wantWithoutRest, wantWithRest Advice
 	}{
-		"three institutions":            {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 44}, {by: "c", tier: 2, code: 28}}, Deny, StepUp},
-		"an authority":                  {[]testReport{{by: "a", tier: 2, code: 44}, {by: "hub", tier: 2, code: 44, change: authority}}, Deny, Deny},
-		"two more with another code":    {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}, {by: "c", tier: 2, code: 3}}, Deny, Deny},
-		"one more with another code":    {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}}, Deny, StepUp},
-		"a merchant who takes part":     {[]testReport{{by: "a", tier: 2, code: 7}, {by: "b", tier: 2, code: 7}}, Deny, Deny},
-		"one institution, not yet sure": {[]testReport{{by: "a", tier: 1, code: 44}}, Observe, Observe},
+		"three institutions":         {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 44}, {by: "c", tier: 2, code: 28}}, Deny, StepUp},
+		"an authority":               {[]testReport{{by: "a", tier: 2, code: 44}, {by: "hub", tier: 2, code: 44, change: authority}}, Deny, Deny},
+		"two more with another code": {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}, {by: "c", tier: 2, code: 3}}, Deny, Deny},
+		"one more with another code": {[]testReport{{by: "a", tier: 2, code: 44}, {by: "b", tier: 2, code: 3}}, Deny, StepUp},
+		"a merchant who takes part":  {[]testReport{{by: "a", tier: 2, code: 7}, {by: "b", tier: 2, code: 7}}, Deny, Deny},
+		"one tier 1 report":          {[]testReport{{by: "a", tier: 1, code: 44}}, Observe, Observe},
 	} {
-		var all []*Standing
+		var standings []*Standing
 		for _, r := range c.reports {
-			all = append(all, r.standing())
+			standings = append(standings, r.standing())
 		}
 		p := DefaultPolicy()
-		if got := p.Weigh(foundingTime+10*day, all).AtMost; got != c.without {
-			t.Errorf("%s without rest: %s, want %s", name, got, c.without)
+		if got := p.Weigh(foundingTime+10*day, standings).AtMost; got != c.wantWithoutRest {
+			t.Errorf("%s without rest: %s, want %s", name, got, c.wantWithoutRest)
 		}
 		p.Rest = 3
-		if got := p.Weigh(foundingTime+10*day, all).AtMost; got != c.with {
-			t.Errorf("%s with rest: %s, want %s", name, got, c.with)
+		if got := p.Weigh(foundingTime+10*day, standings).AtMost; got != c.wantWithRest {
+			t.Errorf("%s with rest: %s, want %s", name, got, c.wantWithRest)
 		}
 	}
 }

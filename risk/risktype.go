@@ -9,10 +9,11 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// CodeTable is one of the PCAC's two tables of risk types.
+// CodeTable selects one of the two tables of risk types of the Payment & Clearing Association of
+// China.
 type CodeTable uint8
 
-// The tables. Zero means that nobody has chosen a table. Numbers are then risk types of merchants.
+// The tables. The zero value means unspecified, in which case numbers refer to the merchant table.
 const (
 	MerchantTable CodeTable = 1 + iota
 	PersonTable
@@ -29,34 +30,34 @@ func ParseCodeTable(name string) (CodeTable, error) {
 	return CodeTable(n), err
 }
 
-// ParsedRiskType is the risk type that a text names.
+// ParsedRiskType is the result of [ParseRiskType].
 type ParsedRiskType struct {
 	Code uint16
-	// IsAmbiguous is set if nobody has chosen a table, and the text could also mean a risk type of
-	// persons. If the text is a name, IsAmbiguous is set only if that risk type is one of victims.
+	// IsAmbiguous is set if no table was specified and the text also matches the person table. For
+	// a name, only a match with a victim's risk type counts.
 	IsAmbiguous bool
 }
 
 // ParseRiskType parses the number of a risk type, its name in either language, or both, such as
 // "04", "失窃卡（受害人信息）" or "04 失窃卡（受害人信息）". A number alone belongs to the given table.
 func ParseRiskType(text string, table CodeTable) (ParsedRiskType, error) {
-	folded := normaliseType(text)
-	digits := len(folded) - len(strings.TrimLeft(folded, "0123456789"))
-	name := strings.TrimLeft(folded[digits:], "-_:.,、/|)]")
-	if n, err := strconv.ParseUint(folded[:digits], 10, 16); err == nil {
-		if name == "" || folded[digits:] == ".0" { // spreadsheets write 4 as 4.0
+	normalised := normaliseType(text)
+	digitCount := len(normalised) - len(strings.TrimLeft(normalised, "0123456789"))
+	name := strings.TrimLeft(normalised[digitCount:], "-_:.,、/|)]")
+	if n, err := strconv.ParseUint(normalised[:digitCount], 10, 16); err == nil {
+		if name == "" || normalised[digitCount:] == ".0" { // spreadsheets write 4 as 4.0
 			return findTypeByNumber(text, uint16(n), table)
 		}
 		if codes := codesByName[name]; len(codes) > 0 {
-			at := slices.IndexFunc(codes, func(code uint16) bool { return code == uint16(n) || code == PersonCodeOffset+uint16(n) })
-			if at < 0 {
+			index := slices.IndexFunc(codes, func(code uint16) bool { return code == uint16(n) || code == PersonCodeOffset+uint16(n) })
+			if index < 0 {
 				return ParsedRiskType{}, bilingual.Errorf("%q 的编号与名称不一致，请核对（risknet codes）",
 					"%q has the number of one risk type and the name of another; see risknet codes", text)
 			}
-			return ParsedRiskType{Code: codes[at]}, nil
+			return ParsedRiskType{Code: codes[index]}, nil
 		}
 	}
-	return findTypeByName(text, codesByName[folded], table)
+	return findTypeByName(text, codesByName[normalised], table)
 }
 
 func findTypeByNumber(text string, n uint16, table CodeTable) (ParsedRiskType, error) {
@@ -74,24 +75,24 @@ func findTypeByNumber(text string, n uint16, table CodeTable) (ParsedRiskType, e
 	return ParsedRiskType{Code: n, IsAmbiguous: table == 0 && isPersonTypeToo && n != 99}, nil // 99 means "other" in both tables
 }
 
-// findTypeByName chooses one of the risk types that a name fits. It prefers types of merchants, unless
-// the table is PersonTable.
+// findTypeByName picks one of the codes that match a name. It prefers merchant codes, unless table
+// is PersonTable.
 func findTypeByName(text string, codes []uint16, table CodeTable) (ParsedRiskType, error) {
 	if len(codes) == 0 {
 		return ParsedRiskType{}, unknownTypeError(text)
 	}
-	merchants, persons := codes, []uint16(nil)
-	if at := slices.IndexFunc(codes, func(code uint16) bool { return code > PersonCodeOffset }); at >= 0 {
-		merchants, persons = codes[:at], codes[at:]
+	merchantCodes, personCodes := codes, []uint16(nil)
+	if index := slices.IndexFunc(codes, func(code uint16) bool { return code > PersonCodeOffset }); index >= 0 {
+		merchantCodes, personCodes = codes[:index], codes[index:]
 	}
 	switch {
-	case len(merchants) > 0 && (table != PersonTable || len(persons) == 0):
-		return ParsedRiskType{Code: merchants[0], IsAmbiguous: table == 0 && slices.ContainsFunc(persons, IsVictimType)}, nil
-	case len(persons) == 1:
-		return ParsedRiskType{Code: persons[0]}, nil
+	case len(merchantCodes) > 0 && (table != PersonTable || len(personCodes) == 0):
+		return ParsedRiskType{Code: merchantCodes[0], IsAmbiguous: table == 0 && slices.ContainsFunc(personCodes, IsVictimType)}, nil
+	case len(personCodes) == 1:
+		return ParsedRiskType{Code: personCodes[0]}, nil
 	}
 	var names []string
-	for _, code := range persons {
+	for _, code := range personCodes {
 		riskType, _ := RiskTypeOf(code)
 		names = append(names, riskType.Chinese)
 	}
@@ -103,8 +104,7 @@ func unknownTypeError(text string) error {
 		"%q is not a whole number from 0 to %d, nor the name of a risk type; risknet codes has both", text, MaxCode)
 }
 
-// codesByName has the codes that a name can mean, in their order. The names are in the form of
-// normaliseType.
+// codesByName maps a name, normalised by normaliseType, to its codes in ascending order.
 var codesByName = func() map[string][]uint16 {
 	names := map[string][]uint16{}
 	add := func(code uint16, name string) {

@@ -5,44 +5,42 @@ import (
 	"strings"
 )
 
-// firstProtocolWithApproval is the first protocol in which a new rule set needs the founding
-// threshold of hub keys (their number was set when the network was founded) to become active. It is
-// also the first protocol with [RulesForce].
+// firstProtocolWithApproval is the first protocol in which activating a new rule set needs a quorum
+// of hub keys. It also introduced [RulesForce].
 const firstProtocolWithApproval = 5
 
-// RulesForce says since when the active rule set has been active, and which of its rules are turned
-// off.
+// RulesForce records when the active rule set was activated, and which rules are turned off.
 //
 //	key R | i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
 type RulesForce struct {
 	Since    int64     // zero if it became active before protocol 5
-	TookBack uint32    // the set that a rollback has replaced; zero if none
-	Off      []RuleOff // the last change is at the end
+	TookBack uint32    // the version that a rollback replaced; zero if none
+	Off      []RuleOff // most recently changed last
 }
 
-// RuleOff is a rule that is or was turned off. It belongs to the text of a rule set, and not to a
-// version. So if a set with another text becomes active, all of its rules are on, even a rule with
-// the same id. If the first text becomes active again before Until, the rule is off again.
+// RuleOff is a rule that is or was turned off. It is tied to the text of a rule set rather than to
+// its version. If a set with a different text is activated, all of its rules are on, even a rule
+// with the same id. If the original text is reactivated before Until, the rule is off again.
 type RuleOff struct {
 	Hash  Hash // of the rule set's text
 	Rule  string
-	First int64 // start of the period [RuleOffAgainMillis]; enough hub keys restart it
-	Until int64 // at this time, the rule is on again without a command
+	First int64 // start of the [RuleOffAgainMillis] period; a quorum resets it
+	Until int64 // when the rule turns on again automatically
 }
 
-// SwitchRule turns one rule of the active set off for a while, or on again. Nodes skip a rule that
-// is off, also if it is a shadow rule. The state does not parse rule sets, so the id of a rule that
-// does not exist is accepted, and changes no answer.
+// SwitchRule turns a rule of the active set off for a while, or on again. Nodes skip a rule that is
+// off, even a shadow rule. The state machine does not parse rule sets, so an unknown rule id is
+// accepted and has no effect.
 //
 //	u32 version | text rule | i64 millis
 type SwitchRule struct {
-	Version uint32 // the active set, so a late command changes no other set
+	Version uint32 // must be the active set; guards against late commands
 	Rule    string
-	Millis  int64 // time that the rule is off; zero turns it on
+	Millis  int64 // how long the rule is off; zero turns it on
 }
 
-// RestoreRules activates a rule set that was active before. From is the set that it replaces. So if
-// two operators send the command at the same time, only the first command changes anything.
+// RestoreRules reactivates the earlier rule set To. From must be the active set, so the second of
+// two concurrent commands is refused.
 //
 //	u32 from | u32 to
 type RestoreRules struct{ From, To uint32 }
@@ -88,41 +86,41 @@ func (f *RulesForce) read(r *reader) {
 	}
 }
 
-// Of returns the rules of a text that are off at a time, in milliseconds.
-func (f *RulesForce) Of(text Hash, now int64) []RuleOff {
-	return slices.DeleteFunc(slices.Clone(f.Off), func(o RuleOff) bool { return o.Hash != text || o.Until <= now })
+// Of returns the rules that are off at now, in Unix milliseconds, in the rule set with the given
+// text hash.
+func (f *RulesForce) Of(textHash Hash, now int64) []RuleOff {
+	return slices.DeleteFunc(slices.Clone(f.Off), func(o RuleOff) bool { return o.Hash != textHash || o.Until <= now })
 }
 
 // LoadRulesForce reads the state's [RulesForce]. It is empty before protocol 5.
 func LoadRulesForce(st State) (RulesForce, error) {
-	f := RulesForce{}
-	_, err := (&step{State: st}).load(f.key(), f.read)
-	return f, err
+	force := RulesForce{}
+	_, err := (&step{State: st}).load(force.key(), force.read)
+	return force, err
 }
 
-// loadRulesForce reads the [RulesForce] and its stored bytes. It leaves out rules whose period of
-// [RuleOffAgainMillis] is over.
+// loadRulesForce returns the [RulesForce] and its stored bytes. It omits rules whose
+// [RuleOffAgainMillis] period is over.
 func (s *step) loadRulesForce(now int64) (*RulesForce, []byte, error) {
-	f := &RulesForce{}
-	raw, err := s.load(f.key(), f.read)
-	f.Off = slices.DeleteFunc(f.Off, func(o RuleOff) bool { return now >= o.First+RuleOffAgainMillis || now < o.First })
-	return f, raw, err
+	force := &RulesForce{}
+	raw, err := s.load(force.key(), force.read)
+	force.Off = slices.DeleteFunc(force.Off, func(ruleOff RuleOff) bool { return now >= ruleOff.First+RuleOffAgainMillis || now < ruleOff.First })
+	return force, raw, err
 }
 
-// resetRulesForce corrects the [RulesForce] when the network's time is reset. If the network's time
-// was ahead, the record has times that are now in the future.
+// resetRulesForce removes future timestamps from the [RulesForce] after the network's time is set
+// back.
 func (s *step) resetRulesForce(now int64) error {
-	f, raw, err := s.loadRulesForce(now)
+	force, raw, err := s.loadRulesForce(now)
 	if err != nil || raw == nil {
 		return err
 	}
-	f.Since = min(f.Since, now)
-	return s.save(raw, f)
+	force.Since = min(force.Since, now)
+	return s.save(raw, force)
 }
 
-// recordActivation updates the state after another rule set has become active. RolledBack is the
-// set that a rollback has replaced, or zero. StopLimit is the limit of the new set; see
-// [StageRules].
+// recordActivation updates the state after a rule set is activated. rolledBack is the version that
+// a rollback replaced, or zero. For stopLimit, see [StageRules].
 func (s *step) recordActivation(rolledBack, stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithApproval {
 		return nil
@@ -130,18 +128,17 @@ func (s *step) recordActivation(rolledBack, stopLimit uint32) error {
 	if err := s.endStage(stopLimit); err != nil {
 		return err
 	}
-	f, raw, err := s.loadRulesForce(s.now)
+	force, raw, err := s.loadRulesForce(s.now)
 	if err != nil {
 		return err
 	}
-	f.Since, f.TookBack = s.now, rolledBack
-	return s.save(raw, f)
+	force.Since, force.TookBack = s.now, rolledBack
+	return s.save(raw, force)
 }
 
-// requireApproval refuses a rule set that was never active if fewer hub keys than the founding
-// threshold have signed. Cure is the last part of the refusal. It says how to get the signature of
-// another person.
-func (s *step) requireApproval(set *RuleSet, cure string) error {
+// requireApproval refuses a rule set that was never active, unless a quorum of hub keys signed the
+// command. hint is appended to the refusal, and explains how to get another signature.
+func (s *step) requireApproval(set *RuleSet, hint string) error {
 	if s.net.Protocol < firstProtocolWithApproval || s.hubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
@@ -149,11 +146,11 @@ func (s *step) requireApproval(set *RuleSet, cure string) error {
 	if err != nil || isApproved {
 		return err
 	}
-	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, and %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), cure)
+	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, and %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), hint)
 }
 
-// wasInForce reports whether a rule set with the same text was active before, also under an older
-// protocol. A text that is published again needs no new approval.
+// wasInForce reports whether a rule set with the same text was ever active, under any protocol.
+// Such a text needs no new approval.
 func (s *step) wasInForce(set *RuleSet) (bool, error) {
 	if set.State != RulesPublished {
 		return true, nil
@@ -194,19 +191,19 @@ func (p *RestoreRules) apply(s *step) error {
 	return s.activateEarlier(&head, set)
 }
 
-// activateEarlier activates an earlier rule set in place of the present one. The earlier set keeps
-// its own predecessor, so that another rollback can follow.
-func (s *step) activateEarlier(head *RulesHead, to *RuleSet) error {
+// activateEarlier replaces the active rule set with an earlier set. The earlier set keeps its
+// predecessor, so that another rollback can follow.
+func (s *step) activateEarlier(head *RulesHead, target *RuleSet) error {
 	replaced := head.Active
 	if err := s.moveRules(replaced, RulesRolledBack, 0); err != nil {
 		return err
 	}
-	if err := s.moveRules(to.Version, RulesActive, 0); err != nil {
+	if err := s.moveRules(target.Version, RulesActive, 0); err != nil {
 		return err
 	}
-	old := head.appendTo(nil)
-	head.Active = to.Version
-	if err := s.save(old, head); err != nil {
+	oldHead := head.appendTo(nil)
+	head.Active = target.Version
+	if err := s.save(oldHead, head); err != nil {
 		return err
 	}
 	return s.recordActivation(replaced, DefaultStopLimit)
@@ -225,53 +222,55 @@ func (p *SwitchRule) apply(s *step) error {
 		return refuse(NotFound, "version", "no rule set is in force")
 	case p.Version != head.Active:
 		return refuse(NothingToDo, "version", "rule set %d is in force, not %d", head.Active, p.Version)
-	case p.Rule == "" || strings.ContainsFunc(p.Rule, isNotInRuleID):
+	case p.Rule == "" || strings.ContainsFunc(p.Rule, isInvalidRuleIDRune):
 		return refuse(BadField, "rule", "must be the id of a rule: lower-case words joined by hyphens")
 	case p.Millis < 0 || p.Millis > MaxRuleOffMillis:
 		return refuse(BadField, "hours", "a rule can be off for 24 hours at most")
 	}
-	f, raw, err := s.loadRulesForce(s.now)
+	force, raw, err := s.loadRulesForce(s.now)
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(f.Off, func(o RuleOff) bool { return o.Hash == set.Hash && o.Rule == p.Rule })
+	index := slices.IndexFunc(force.Off, func(o RuleOff) bool { return o.Hash == set.Hash && o.Rule == p.Rule })
 	ruleOff := RuleOff{Hash: set.Hash, Rule: p.Rule, First: s.now}
 	switch {
-	case at >= 0:
-		ruleOff = f.Off[at]
-		f.Off = slices.Delete(f.Off, at, at+1)
-	case len(f.Off) >= MaxRulesOff:
-		return refuse(TooMany, "rule", "%d rules were turned off within a week; put a rule set without them in force", len(f.Off))
+	case index >= 0:
+		ruleOff = force.Off[index]
+		force.Off = slices.Delete(force.Off, index, index+1)
+	case len(force.Off) >= MaxRulesOff:
+		return refuse(TooMany, "rule", "%d rules were turned off within a week; put a rule set without them in force", len(force.Off))
 	}
 	if err := s.switchRule(&ruleOff, p.Millis); err != nil {
 		return err
 	}
-	f.Off = append(f.Off, ruleOff)
-	return s.save(raw, f)
+	force.Off = append(force.Off, ruleOff)
+	return s.save(raw, force)
 }
 
-func isNotInRuleID(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' }
+func isInvalidRuleIDRune(r rune) bool {
+	return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-'
+}
 
-// switchRule changes the time until which a rule is off. Fewer keys than the founding threshold can
-// turn a rule off for one day of a week only. Otherwise one key could turn it off every day, which
-// would be a permanent change of the rules.
-func (s *step) switchRule(o *RuleOff, millis int64) error {
+// switchRule turns a rule off for millis, or on if millis is zero. Without a quorum of hub keys, a
+// rule can be off for only one day per week. Otherwise a single key could disable the rule
+// permanently by turning it off every day.
+func (s *step) switchRule(ruleOff *RuleOff, millis int64) error {
 	if millis == 0 {
-		if o.Until <= s.now {
-			return refuse(NothingToDo, "rule", "rule %s is not off", o.Rule)
+		if ruleOff.Until <= s.now {
+			return refuse(NothingToDo, "rule", "rule %s is not off", ruleOff.Rule)
 		}
-		o.Until = s.now
+		ruleOff.Until = s.now
 		return nil
 	}
 	until := s.now + millis
 	if s.hubSigners() >= int(s.net.Threshold) {
-		o.First = s.now
+		ruleOff.First = s.now
 	} else {
-		until = min(until, o.First+MaxRuleOffMillis)
+		until = min(until, ruleOff.First+MaxRuleOffMillis)
 	}
 	if until <= s.now {
-		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and its day is over, so it needs %d hub keys, and %d signed; write it for the holder of another key to sign: risknet rules off %s --draft FILE", o.Rule, s.net.Threshold, s.hubSigners(), o.Rule)
+		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and its day is over, so it needs %d hub keys, and %d signed; write it for the holder of another key to sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
 	}
-	o.Until = until
+	ruleOff.Until = until
 	return nil
 }

@@ -70,7 +70,7 @@ func TestNewRuleSetNeedsOneKeyBeforeProtocol5(t *testing.T) {
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 2}), nil)
 	publishRules(network, []byte("three"))
 	if raw, err := network.state.Record((&RulesForce{}).key()); raw != nil || err != nil {
-		t.Errorf("a program of protocol 4 does not know the record %x, %v", raw, err)
+		t.Errorf("got record %x, %v; want none under protocol 4", raw, err)
 	}
 	network.mustRefuse(network.command(hub, 1, &RestoreRules{From: 2, To: 1}), nil, Malformed)
 	network.mustRefuse(network.command(hub, 1, &SwitchRule{Version: 2, Rule: "a", Millis: hour}), nil, Malformed)
@@ -106,8 +106,8 @@ func TestRestoreRulesActivatesAnyEarlierSet(t *testing.T) {
 
 func TestOneKeyTurnsARuleOffForADayAtMost(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
-	switchCommand := func(keys int, millis int64) *Command {
-		return network.command(hub, keys, &SwitchRule{Version: 1, Rule: "night-large", Millis: millis})
+	switchCommand := func(keyCount int, millis int64) *Command {
+		return network.command(hub, keyCount, &SwitchRule{Version: 1, Rule: "night-large", Millis: millis})
 	}
 	network.mustRefuse(switchCommand(1, day+1), nil, BadField)
 	network.mustRefuse(switchCommand(1, -1), nil, BadField)
@@ -116,11 +116,11 @@ func TestOneKeyTurnsARuleOffForADayAtMost(t *testing.T) {
 	network.mustRefuse(network.command(hub, 1, &SwitchRule{Version: 1, Rule: "Night large", Millis: hour}), nil, BadField)
 	network.mustAccept(switchCommand(1, 2*hour), nil)
 	if !slices.Equal(network.listRulesOff(), []string{"night-large"}) {
-		t.Errorf("off are %v", network.listRulesOff())
+		t.Errorf("got rules off %v, want night-large", network.listRulesOff())
 	}
 	network.now += 2 * hour
 	if network.listRulesOff() != nil {
-		t.Errorf("after its time %v is off", network.listRulesOff())
+		t.Errorf("after the period: got rules off %v, want none", network.listRulesOff())
 	}
 	network.mustAccept(switchCommand(1, day), nil) // one key can turn it off for the rest of the day
 	network.now += 22*hour - 1
@@ -145,12 +145,12 @@ func TestRulesOfAnotherSetAreOn(t *testing.T) {
 	network.mustAccept(network.command(hub, 1, &SwitchRule{Version: 1, Rule: "a", Millis: 5 * hour}), nil)
 	network.mustAccept(network.command(hub, 2, &ActivateRules{Version: 2}), nil)
 	if network.listRulesOff() != nil {
-		t.Errorf("in another set %v is off", network.listRulesOff())
+		t.Errorf("in another set: got rules off %v, want none", network.listRulesOff())
 	}
 	publishRules(network, []byte("one"))
 	network.mustAccept(network.command(hub, 1, &ActivateRules{Version: 3}), nil)
 	if !slices.Equal(network.listRulesOff(), []string{"a"}) {
-		t.Errorf("the same text came back, and off are %v", network.listRulesOff())
+		t.Errorf("same text reactivated: got rules off %v, want a", network.listRulesOff())
 	}
 }
 
@@ -168,9 +168,9 @@ func TestNumberOfRulesOffIsLimited(t *testing.T) {
 	network.mustAccept(switchCommand(MaxRulesOff), nil)
 }
 
-// A rule was turned off for a day while the network's time was wrong, a year in the future. After
-// the time is corrected, the rule must be on, and must still be on when that day comes.
-func TestResetOfTheTimeTurnsRulesOn(t *testing.T) {
+// A rule is turned off while the network's time is a year ahead. After the time is corrected, the
+// rule must be on, both now and a year later.
+func TestResetTimeTurnsRulesOn(t *testing.T) {
 	network := newNetworkWithRules(t, 5)
 	realTime := network.now
 	network.now += 366 * day
@@ -186,7 +186,7 @@ func TestResetOfTheTimeTurnsRulesOn(t *testing.T) {
 	}
 }
 
-// One key can only activate texts that two keys have activated before, or that were active before
+// A single key can activate only texts that two keys approved earlier, or that were active before
 // protocol 5.
 func TestOneKeyActivatesOnlyApprovedRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -194,7 +194,7 @@ func TestOneKeyActivatesOnlyApprovedRules(t *testing.T) {
 		approved := map[Hash]bool{sha([]byte("one")): true}
 		network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 5}), nil)
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
-			keys := rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")
+			keyCount := rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")
 			version := func(name string) uint32 { return rapid.Uint32Range(0, 6).Draw(t, name) }
 			var params Params
 			switch rapid.IntRange(0, 3).Draw(t, "step") {
@@ -208,12 +208,12 @@ func TestOneKeyActivatesOnlyApprovedRules(t *testing.T) {
 			default:
 				params = &RestoreRules{From: network.activeRules(), To: version("to")}
 			}
-			network.signAndApply(network.command(hub, keys, params), nil)
+			network.signAndApply(network.command(hub, keyCount, params), nil)
 			set, err := LoadRuleSet(network.state, network.activeRules())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if keys == 2 {
+			if keyCount == 2 {
 				approved[set.Hash] = true
 			}
 			if !approved[set.Hash] {

@@ -2,19 +2,19 @@ package risk
 
 import "slices"
 
-// firstProtocolWithStages is the first protocol in which a new rule set can replace the active one
-// in stages, and in which rule sets have a stop limit.
+// firstProtocolWithStages is the first protocol with staged rollouts of rule sets and with stop
+// limits.
 const firstProtocolWithStages = 8
 
-// DefaultStopLimit is the stop limit of a rule set if the command that activates it has none. The
-// unit is a millionth of all payments. So the set is allowed to stop 1% of all payments in addition
-// to those that the set before it stopped. A higher limit needs the founding threshold of hub keys.
+// DefaultStopLimit applies if the activating command specifies no stop limit. A stop limit is the
+// share of all payments, in parts per million, that a rule set may stop beyond what its predecessor
+// stopped. The default is 1%. A higher limit needs a quorum of hub keys.
 const DefaultStopLimit uint32 = 10_000
 
-// allPayments is the highest possible stop limit: 100% of all payments.
-const allPayments uint32 = 1_000_000
+// maxStopLimit is the highest possible stop limit: 100% of all payments.
+const maxStopLimit uint32 = 1_000_000
 
-// RulesStage is the stage of a rule set that is to replace the active one.
+// RulesStage is a stage in the rollout of a rule set.
 type RulesStage uint8
 
 // The stages. Only the last one changes the active set of the network.
@@ -30,30 +30,29 @@ var rulesStageNames = [rulesStageCount]string{"off", "shadow", "some", "everywhe
 
 func (s RulesStage) String() string { return nameOf(rulesStageNames[:], uint8(s), "stage") }
 
-// StageRules moves a rule set to a stage, in either direction. If the set is active already, only
+// StageRules moves a rule set forwards or backwards to a stage. If the set is already active, only
 // its StopLimit changes.
 //
 //	u32 version | u8 stage | u32 may_stop | u16 n { text institution }
 type StageRules struct {
 	Version uint32
 	Stage   RulesStage
-	// StopLimit is the number of payments that the set is allowed to stop in addition to those that
-	// the set before it stopped, in millionths of all payments. It is zero in the stages in which
-	// the set stops no payment.
+	// StopLimit is described at [DefaultStopLimit]. It must be zero in the stages in which the set
+	// stops no payments.
 	StopLimit uint32
-	// Institutions has the names of institutions whose nodes use the set, as in the records of the
-	// nodes, in the order of their bytes. Only [RulesAtSomeInstitutions] has names. The state does not look
-	// them up, and a name without a node has no effect.
+	// Institutions lists, in byte order, the institutions whose nodes use the set. It is set only
+	// for [RulesAtSomeInstitutions]. The names are spelled as in the node records. They are not
+	// verified, and an unknown name has no effect.
 	Institutions []string
 }
 
-// StagedRules has the stop limit of the active rule set, and the rule set that is in a stage. At
-// most one rule set is in a stage at a time.
+// StagedRules records the active rule set's stop limit and the rollout in progress. Only one
+// rollout can be in progress at a time.
 //
 //	key T | u32 bound | u32 version | u8 stage | u32 may_stop | i64 since | u16 n { text institution }
 type StagedRules struct {
 	ActiveStopLimit uint32 // StopLimit of the active rule set
-	Version         uint32 // the set in a stage; if zero, the other fields are too
+	Version         uint32 // the staged set; if zero, so are the fields below
 	Stage           RulesStage
 	StopLimit       uint32
 	Since           int64 // when this stage began at these institutions
@@ -106,8 +105,8 @@ func (r *StagedRules) IsInForceAt(institution string) bool {
 	return r.Stage == RulesAtSomeInstitutions && slices.Contains(r.Institutions, institution)
 }
 
-// LoadStagedRules reads the state's [StagedRules]. If there is no such record, no set is in a
-// stage, and the active set has [DefaultStopLimit].
+// LoadStagedRules reads the state's [StagedRules]. If the record is missing, no set is staged, and
+// the active set has [DefaultStopLimit].
 func LoadStagedRules(st State) (StagedRules, error) {
 	r, _, err := (&step{State: st}).stagedRules()
 	return *r, err
@@ -119,8 +118,7 @@ func (s *step) stagedRules() (*StagedRules, []byte, error) {
 	return r, raw, err
 }
 
-// endStage saves the stop limit of a rule set that has become active, and removes the set that was
-// in a stage.
+// endStage ends any rollout in progress, and saves the stop limit of the newly activated rule set.
 func (s *step) endStage(stopLimit uint32) error {
 	if s.net.Protocol < firstProtocolWithStages {
 		return nil
@@ -132,8 +130,7 @@ func (s *step) endStage(stopLimit uint32) error {
 	return s.save(raw, &StagedRules{ActiveStopLimit: stopLimit})
 }
 
-// resetStagedRules corrects the start of a stage that is in the future, because the network's time
-// was set back.
+// resetStagedRules caps the stage's start at now, after the network's time is set back.
 func (s *step) resetStagedRules(now int64) error {
 	r, raw, err := s.stagedRules()
 	if err != nil || raw == nil {
@@ -177,14 +174,14 @@ func (p *StageRules) apply(s *step) error {
 	return s.save(raw, next)
 }
 
-// validateFields validates the fields of the command. Each stage needs its own fields, and refuses those
-// of other stages.
+// validateFields requires the fields that the stage needs, and refuses the fields that it does not
+// use.
 func (p *StageRules) validateFields() error {
 	stopsPayments := p.Stage == RulesAtSomeInstitutions || p.Stage == RulesEverywhere
 	switch {
 	case p.Stage >= rulesStageCount:
 		return refuse(BadField, "stage", "must be off, shadow, some or everywhere")
-	case stopsPayments && (p.StopLimit == 0 || p.StopLimit > allPayments):
+	case stopsPayments && (p.StopLimit == 0 || p.StopLimit > maxStopLimit):
 		return refuse(BadField, "may_stop", "must be above 0%% and at most 100%% of all payments")
 	case !stopsPayments && p.StopLimit != 0:
 		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set stops no payment yet")
@@ -199,8 +196,8 @@ func (p *StageRules) validateFields() error {
 	return nil
 }
 
-// validateSigners refuses a command that too few hub keys have signed. One key is enough to put a
-// rule set in shadow, or to end its stage.
+// validateSigners refuses a command with too few hub signatures. One key is enough to run a rule
+// set in shadow or to cancel its rollout.
 func (p *StageRules) validateSigners(s *step, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil

@@ -18,8 +18,8 @@ func (network *testNetwork) stagedRules() StagedRules {
 	return r
 }
 
-func (network *testNetwork) stageCommand(keys int, version uint32, stage RulesStage, stopLimit uint32, institutions ...string) *Command {
-	return network.command(hub, keys, &StageRules{Version: version, Stage: stage, StopLimit: stopLimit, Institutions: institutions})
+func (network *testNetwork) stageCommand(keyCount int, version uint32, stage RulesStage, stopLimit uint32, institutions ...string) *Command {
+	return network.command(hub, keyCount, &StageRules{Version: version, Stage: stage, StopLimit: stopLimit, Institutions: institutions})
 }
 
 func TestRuleSetMovesThroughItsStages(t *testing.T) {
@@ -42,7 +42,7 @@ func TestRuleSetMovesThroughItsStages(t *testing.T) {
 		t.Errorf("everywhere: %+v, and %d is in force", r, network.activeRules())
 	}
 	if f, err := LoadRulesForce(network.state); err != nil || f.Since != network.now {
-		t.Errorf("it is in force since %d, %v; want %d", f.Since, err, network.now)
+		t.Errorf("got Since %d, %v; want %d", f.Since, err, network.now)
 	}
 	network.mustRefuse(network.stageCommand(2, 2, RulesInShadow, 0), nil, BadField)
 }
@@ -63,8 +63,8 @@ func TestOneKeyCanEndAStage(t *testing.T) {
 	}
 }
 
-// A stage compares a rule set with the active one. If another set becomes active, the comparison is
-// of no use, so the stage ends.
+// A rollout compares the staged rule set with the active set. Activating another set makes the
+// comparison meaningless, so the rollout ends.
 func TestStageEndsWhenTheActiveSetChanges(t *testing.T) {
 	for name, command := range map[string]Params{
 		"activation of another set":  &ActivateRules{Version: 3},
@@ -100,8 +100,7 @@ func TestStopLimitOfTheActiveSetCanChange(t *testing.T) {
 	network.mustAccept(network.stageCommand(1, 1, RulesEverywhere, 1), nil)
 }
 
-// A second command with the same institutions changes the stop limit. It does not change the time
-// since which these institutions use the rule set.
+// Changing only the stop limit keeps the stage's start time. Changing the institutions resets it.
 func TestStageRestartsWithOtherInstitutions(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil)
@@ -125,7 +124,7 @@ func TestInvalidStageIsRefused(t *testing.T) {
 		"an unknown rule set":    {StageRules{Version: 9, Stage: RulesInShadow}, NotFound},
 		"an unknown stage":       {StageRules{Version: 2, Stage: rulesStageCount}, BadField},
 		"no stop limit":          {StageRules{Version: 2, Stage: RulesEverywhere}, BadField},
-		"more than all payments": {StageRules{Version: 2, Stage: RulesEverywhere, StopLimit: allPayments + 1}, BadField},
+		"more than all payments": {StageRules{Version: 2, Stage: RulesEverywhere, StopLimit: maxStopLimit + 1}, BadField},
 		"a stop limit in shadow": {StageRules{Version: 2, Stage: RulesInShadow, StopLimit: 1}, BadField},
 		"institutions in shadow": {StageRules{Version: 2, Stage: RulesInShadow, Institutions: []string{"Bank"}}, BadField},
 		"the stage for some institutions without institutions": {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1}, BadField},
@@ -142,11 +141,11 @@ func TestOlderProtocolsRefuseStages(t *testing.T) {
 	network.mustRefuse(network.stageCommand(2, 2, RulesInShadow, 0), nil, Malformed)
 	network.mustAccept(network.command(hub, 2, &ActivateRules{Version: 2}), nil)
 	if r := network.stagedRules(); r.ActiveStopLimit != DefaultStopLimit || network.state.count(TableStagedRules) != 0 {
-		t.Errorf("a program of protocol 7 does not know the record %+v", r)
+		t.Errorf("got record %+v, want none under protocol 7", r)
 	}
 }
 
-func TestResetOfTheTimeCorrectsTheStartOfAStage(t *testing.T) {
+func TestResetTimeCorrectsStageStart(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
 	realTime := network.now
 	network.now += 366 * day
@@ -154,20 +153,20 @@ func TestResetOfTheTimeCorrectsTheStartOfAStage(t *testing.T) {
 	network.now = realTime
 	network.mustAccept(network.command(hub, 2, &ResetTime{Time: realTime}), nil)
 	if r := network.stagedRules(); r.Since != realTime {
-		t.Errorf("the stage began at %d, and the time is %d", r.Since, realTime)
+		t.Errorf("got Since %d, want %d", r.Since, realTime)
 	}
 }
 
-// With one key, the hub can put only those texts in force at some institutions that two keys have
-// approved before, and only with the default stop limit.
+// A single hub key can roll out only texts that two keys approved earlier, and cannot raise the
+// stop limit above the default.
 func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		network := newNetworkWithRules(t, 8)
 		approved, approvedLimits := map[Hash]bool{sha([]byte("one")): true}, map[uint32]bool{DefaultStopLimit: true}
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
-			keys := rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")
+			keyCount := rapid.SampledFrom([]int{1, 1, 1, 2}).Draw(t, "keys")
 			version := rapid.Uint32Range(0, 5).Draw(t, "version")
-			stopLimit := rapid.SampledFrom([]uint32{0, 1, DefaultStopLimit, DefaultStopLimit + 1, allPayments}).Draw(t, "bound")
+			stopLimit := rapid.SampledFrom([]uint32{0, 1, DefaultStopLimit, DefaultStopLimit + 1, maxStopLimit}).Draw(t, "bound")
 			var params Params
 			switch rapid.IntRange(0, 3).Draw(t, "step") {
 			case 0:
@@ -185,9 +184,9 @@ func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 				params = p
 			}
 			before := network.activeRulesAt("Bank")
-			res := network.signAndApply(network.command(hub, keys, params), nil)
+			res := network.signAndApply(network.command(hub, keyCount, params), nil)
 			after := network.activeRulesAt("Bank")
-			if keys == 2 && res.Refusal == nil {
+			if keyCount == 2 && res.Refusal == nil {
 				approved[after], approvedLimits[stopLimit] = true, true
 			}
 			r := network.stagedRules()
@@ -201,7 +200,7 @@ func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 	})
 }
 
-// activeRulesAt returns the hash of the text that an institution runs.
+// activeRulesAt returns the text hash of the rule set that an institution runs.
 func (network *testNetwork) activeRulesAt(institution string) Hash {
 	version := network.activeRules()
 	if r := network.stagedRules(); r.IsInForceAt(institution) {

@@ -1,8 +1,7 @@
 package risk
 
-// SealingKey is the public key with which others seal texts for an institution. Only the
-// institution has the private key. The network keeps only the newest key. Each sealed text names
-// the key that opens it.
+// SealingKey is the public key with which others encrypt ("seal") texts for an institution. The
+// network stores only the newest key. Each sealed text includes the id of the key that decrypts it.
 //
 //	key E reporter 16 | u8 algorithm | i64 since | u16 bytes { public }
 type SealingKey struct {
@@ -12,7 +11,7 @@ type SealingKey struct {
 	Public    []byte
 }
 
-// SealingAlgorithm is a set of algorithms of HPKE (RFC 9180).
+// SealingAlgorithm identifies an HPKE cipher suite (RFC 9180).
 type SealingAlgorithm uint8
 
 // HPKE1 is DHKEM(X25519, HKDF-SHA256), HKDF-SHA256 and AES-128-GCM.
@@ -43,10 +42,10 @@ func (p *SetSealingKey) appendTo(dst []byte) []byte {
 }
 
 func (p *SetSealingKey) read(r *reader) {
-	p.Algorithm, p.Public = SealingAlgorithm(r.u8()), r.public()
+	p.Algorithm, p.Public = SealingAlgorithm(r.u8()), r.sealingKey()
 }
 
-func (r *reader) public() []byte {
+func (r *reader) sealingKey() []byte {
 	key := make([]byte, r.count(MaxSealingKeyBytes, 1))
 	r.fill(key)
 	return key
@@ -59,7 +58,7 @@ func (k *SealingKey) appendTo(dst []byte) []byte {
 }
 
 func (k *SealingKey) read(r *reader) {
-	k.Algorithm, k.Since, k.Public = SealingAlgorithm(r.u8()), r.i64(), r.public()
+	k.Algorithm, k.Since, k.Public = SealingAlgorithm(r.u8()), r.i64(), r.sealingKey()
 }
 
 // ReadSealingKey decodes the record of a [SealingKey].

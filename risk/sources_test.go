@@ -60,7 +60,7 @@ func TestProtocol2ReplacesTheListingOfAnotherSource(t *testing.T) {
 		t.Errorf("another source: %+v", out)
 	}
 	if out := network.publish(acquirer, 1, network.reportFrom(OriginNamed(OriginOwn, "team"))).Outcomes[0]; out != refusedWith(BadField) {
-		t.Errorf("an own case with a name: %+v", out)
+		t.Errorf("named own source: got %+v, want bad_field", out)
 	}
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 3}), nil)
 	usReport := network.reportFrom(usList)
@@ -97,7 +97,7 @@ func TestNumberOfSourcesOfASubjectIsLimited(t *testing.T) {
 	}
 }
 
-// The first listing is removed after its retention. The listing beside it must still be found.
+// A subject's second listing must still be found after the first listing is removed.
 func TestListingIsFoundAfterTheFirstOneIsRemoved(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	usReport := network.reportFrom(usList)
@@ -109,16 +109,16 @@ func TestListingIsFoundAfterTheFirstOneIsRemoved(t *testing.T) {
 		network.now += 25 * day
 		usReport.item.Expiry, usReport.item.SourceDate = network.now+30*day, network.now
 		if out := network.publish(acquirer, 1, usReport).Outcomes[0]; out != (Outcome{Status: Extended, Target: ListingID{Leaf: first + 1}}) {
-			t.Fatalf("%+v", out)
+			t.Fatalf("got %+v, want the second listing extended", out)
 		}
 	}
 	if n := len(network.state.listings()); n != 1 {
-		t.Errorf("%d listings", n)
+		t.Errorf("got %d listings, want 1", n)
 	}
 }
 
-// Older programs did not name the source of an own case. Such a listing gets the name of the first
-// source that reports the subject again. Other sources get listings of their own.
+// Older programs left a reporter's own source unnamed. The first named source that reports the
+// subject again adopts that listing. Other sources get separate listings.
 func TestOwnCaseGetsTheNameOfItsFirstSource(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	unnamed, firstSource, secondSource := network.reportFrom(Origin{Kind: OriginOwn}), network.reportFrom(OriginNamed(OriginOwn, "one")), network.reportFrom(OriginNamed(OriginOwn, "other"))
@@ -169,8 +169,8 @@ func TestErrorCanOnlyBeRepeatedWithNewEvidence(t *testing.T) {
 	}
 }
 
-// If a report from one of the institution's own lists was an error, its other own lists cannot
-// repeat the report either.
+// A wrong report from one of an institution's internal lists cannot be repeated from its other
+// internal lists either.
 func TestErrorCountsForAllOwnListsOfTheReporter(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	lists := []report{network.reportFrom(OriginNamed(OriginOwn, "a")), network.reportFrom(OriginNamed(OriginOwn, "b"))}
@@ -183,7 +183,7 @@ func TestErrorCountsForAllOwnListsOfTheReporter(t *testing.T) {
 	network.lift(hub, ids[1], LiftError)
 	for _, list := range append(lists, network.reportFrom(OriginNamed(OriginOwn, "c")), network.reportFrom(Origin{Kind: OriginOwn})) {
 		if out := network.publish(acquirer, 1, list).Outcomes[0]; out != refusedWith(Cleared) {
-			t.Errorf("%+v: %+v", list.item.Origin, out)
+			t.Errorf("source %+v: got %+v, want cleared", list.item.Origin, out)
 		}
 	}
 	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out.Status != Created {

@@ -2,9 +2,9 @@ package risk
 
 import "slices"
 
-// Next returns the stages to which an institution can move from this one. From protocol 4 on, a
-// suspension can also be undone for a day.
+// Next returns the admission stages to which an institution can move from s. It omits the way back
+// from a suspension, which protocol 4 and later allow for a day.
 func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
-// Quorate reports whether the move to this stage needs the founding threshold of hub keys.
+// Quorate reports whether moving to this stage needs a quorum of hub keys.
 func (s Stage) Quorate() bool { return needsThreshold[s] }

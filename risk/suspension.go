@@ -3,11 +3,11 @@ package risk
 // firstProtocolWithSuspensionUndo is the first protocol in which a suspension can be undone.
 const firstProtocolWithSuspensionUndo = 4
 
-// UndoMillis is the time after a suspension in which it can be undone.
+// UndoMillis is how long a suspension can be undone.
 const UndoMillis = MaxNotAfterMillis
 
-// Suspension is the record of a suspended institution, with its stage before the suspension. It is
-// removed when the suspension is undone, or when the institution exits.
+// Suspension records when an institution was suspended, and its admission stage before that. The
+// record is removed when the suspension is undone or the institution exits.
 //
 //	key S reporter 16 | u8 stage | i64 at
 type Suspension struct {
@@ -41,26 +41,26 @@ func (s *step) saveSuspension(reporter ID, from, to Stage) error {
 	if to == StageSuspended {
 		return s.save(nil, &Suspension{Reporter: reporter, From: from, At: s.now})
 	}
-	previous, err := LoadSuspension(s, reporter)
-	if err != nil || previous == nil {
+	suspension, err := LoadSuspension(s, reporter)
+	if err != nil || suspension == nil {
 		return err
 	}
-	return s.Put(Change{Key: previous.key(), Old: previous.appendTo(nil)})
+	return s.Put(Change{Key: suspension.key(), Old: suspension.appendTo(nil)})
 }
 
-// validateReturn refuses to undo a suspension, unless the institution returns to its former stage within
-// a day. This needs the founding threshold of hub keys, like the suspension itself.
+// validateReturn validates the undoing of a suspension. The institution must return to its former
+// stage within a day. Like the suspension itself, this needs a quorum of hub keys.
 func (s *step) validateReturn(p *Advance) error {
-	previous, err := LoadSuspension(s, p.Reporter)
+	suspension, err := LoadSuspension(s, p.Reporter)
 	switch {
 	case err != nil:
 		return err
-	case previous == nil:
+	case suspension == nil:
 		return refuse(BadField, "to", "an institution that is %s cannot become %s; use %s", StageSuspended, p.To, joinStages(nextStages[StageSuspended]))
-	case s.now > previous.At+UndoMillis:
+	case s.now > suspension.At+UndoMillis:
 		return refuse(TooOld, "to", "it was suspended more than a day ago, which cannot be undone any more; let it apply again")
-	case p.To != previous.From:
-		return refuse(BadField, "to", "it was %s before it was suspended, and can only become that again", previous.From)
+	case p.To != suspension.From:
+		return refuse(BadField, "to", "it was %s before it was suspended, and can only become that again", suspension.From)
 	case s.hubSigners() < int(s.net.Threshold):
 		return refuse(NeedsCosigner, "signers", "to undo a suspension takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
 	case !p.Proof.IsZero() || p.Size > 0 || !p.Root.IsZero() || p.Purposes != 0:

@@ -2,21 +2,18 @@ package risk
 
 import "slices"
 
-// Undo takes back the changes that a reporter has made to listings by one or several commands, for
-// example by an import. Each command is a leaf of the ledger. Many changes can need several Undo
-// commands with the same reporter and leaves.
+// Undo reverts a reporter's changes to listings, such as a bad import. It covers the commands in
+// the ledger range [From, To). A large undo is split into several commands with the same range.
 //
 //	reporter 16 | u64 from | u64 to | u8 abuse | u16 n { u64 leaf | u16 item }
 //
-// If the reporter has made a listing in these leaves, the listing ends and its words are destroyed. If the listing is
-// older, it is restored as it was before the first change in these leaves. But if its expiry alone was extended, it
-// stays as it is. If the command names one listing of a case, the undo is for the whole case.
+// A listing created in the range ends, and its text is destroyed. An older listing is restored to
+// its version before the range, unless it was only extended. Undoing one listing undoes its [Case].
 type Undo struct {
-	Reporter ID     // must be the author, unless the hub's threshold of keys signs
-	From, To uint64 // the first leaf, and the leaf after the last
-	// IsAbuse marks the reports as abuse instead of a mistake. Their listings then end as lifted_error. So each report
-	// counts as an error, and is refused if the reporter sends it again. Only the hub may set it, for another
-	// institution.
+	Reporter ID     // must be the author, unless a hub quorum signs
+	From, To uint64 // ledger indexes ("leaves"); To is exclusive
+	// IsAbuse flags the reports as abuse. Their listings end as lifted_error, so each report counts
+	// as an error and cannot be repeated. Only the hub may set it, for another institution.
 	IsAbuse  bool
 	Listings []ListingID
 }
@@ -41,29 +38,27 @@ func (p *Undo) read(r *reader) {
 	}
 }
 
-// coversLeaf reports whether the undo takes back the changes of a leaf.
 func (p *Undo) coversLeaf(leaf uint64) bool { return p.From <= leaf && leaf < p.To }
 
 func (p *Undo) validate(s *step) error {
-	isForAnother := p.Reporter != s.cmd.Author
+	isOnBehalf := p.Reporter != s.cmd.Author
 	switch {
-	case isForAnother && !s.isHub():
+	case isOnBehalf && !s.isHub():
 		return refuse(NotPermitted, "reporter", "an institution can take back only its own changes; ask the hub to take back others")
-	case isForAnother && s.hubSigners() < int(s.net.Threshold):
+	case isOnBehalf && s.hubSigners() < int(s.net.Threshold):
 		return refuse(NeedsCosigner, "signers", "to take back the changes of another institution takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
-	case p.IsAbuse && !isForAnother:
+	case p.IsAbuse && !isOnBehalf:
 		return refuse(BadField, "abuse", "can be set only by the hub, for another institution; leave it out")
 	case p.From >= p.To || p.To > s.leaf:
 		return refuse(BadField, "to", "must be higher than from, and at most the size of the ledger, %d", s.leaf)
 	case len(p.Listings) == 0:
-		return refuse(BadField, "listings", "the command names no listing; give the changed ones")
+		return refuse(BadField, "listings", "the command names no listing; specify the listings to undo")
 	}
 	return nil
 }
 
-// apply ends the new listings first, and then restores the older ones. The order matters if a listing was withdrawn
-// in these leaves and its subject was reported again: the older listing can come back only after the new one has
-// ended.
+// apply ends the new listings before it restores older ones. If a listing was withdrawn and its
+// subject was reported again, the older listing can return only after the new listing has ended.
 func (p *Undo) apply(s *step) error {
 	if err := p.validate(s); err != nil {
 		return err
@@ -74,14 +69,14 @@ func (p *Undo) apply(s *step) error {
 	}
 	s.quarantined = author != nil && author.Stage == StageQuarantined
 	s.outcomes = make([]Outcome, len(p.Listings))
-	for _, restores := range []bool{false, true} {
+	for _, restore := range []bool{false, true} {
 		for i, id := range p.Listings {
 			if s.outcomes[i].Status != 0 {
 				continue
 			}
 			u := &listingUndo{step: s, Undo: p, recorded: s.recordedAt(i)}
 			s.remains = u.recorded.Left
-			out, err := u.undoListing(id, restores)
+			out, err := u.undoListing(id, restore)
 			if refusal, ok := asRefusal(err); ok {
 				out, err = Outcome{Status: Refused, Refusal: refusal}, nil
 			}
@@ -94,8 +89,7 @@ func (p *Undo) apply(s *step) error {
 	return nil
 }
 
-// listingUndo takes back the changes of one listing that the command names, and of the other
-// listings of its case.
+// listingUndo undoes the changes to one listing and to the other listings of its case.
 type listingUndo struct {
 	*step
 	*Undo
@@ -106,10 +100,10 @@ type listingUndo struct {
 // undoneListing is one listing of the case, with its earlier versions.
 type undoneListing struct {
 	storedListing
-	isNew        bool              // the listing is from the leaves of the undo, so it ends
-	earlier      []*EarlierVersion // versions before each change since From, the newest first
+	isNew        bool              // created within the range, so the undo ends it
+	earlier      []*EarlierVersion // versions saved since From, newest first
 	previous     *Listing          // the version to restore; nil if there is none
-	changedLater bool              // the reporter has changed the listing after these leaves
+	changedLater bool              // the reporter changed the listing after the range
 	isLost       bool              // the version to restore has been removed
 }
 
@@ -137,29 +131,28 @@ func (u *listingUndo) readListing(id ListingID) (*undoneListing, error) {
 	return member, nil
 }
 
-// undoListing undoes the changes of one listing that the command names, and of its case. It returns
-// the outcome. If restores is false, it only ends new listings. If the undo would also restore an
-// older one, it does nothing yet and returns no status.
-func (u *listingUndo) undoListing(id ListingID, restores bool) (Outcome, error) {
-	first, err := u.readListing(id)
+// undoListing undoes the changes to a listing and its case. If restore is false and an older
+// listing would have to be restored, it does nothing and returns a zero outcome.
+func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
+	target, err := u.readListing(id)
 	switch {
 	case err != nil:
 		return Outcome{}, err
-	case first.Reporter != u.Reporter:
-		return Outcome{}, refuse(BadField, "listings", "listing %s is of another reporter", id)
-	case first.State == Undone && u.IsAbuse && first.isNew:
-		return u.markAsAbuse(first)
-	case first.isNew && first.hasEndedForGood(u.now), first.State == Undone:
+	case target.Reporter != u.Reporter:
+		return Outcome{}, refuse(BadField, "listings", "listing %s belongs to another reporter", id)
+	case target.State == Undone && u.IsAbuse && target.isNew:
+		return u.markAsAbuse(target)
+	case target.isNew && target.hasEndedForGood(u.now), target.State == Undone:
 		return Outcome{Status: Unchanged, Target: id}, nil
 	}
-	if err := u.readCase(first); err != nil {
+	if err := u.readCase(target); err != nil {
 		return Outcome{}, err
 	}
 	if !slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool { return member.isNew || member.previous != nil }) {
-		return u.outcomeWithoutChange(first)
+		return u.outcomeWithoutChange(target)
 	}
 	olderListings := slices.DeleteFunc(slices.Clone(u.caseListings), func(member *undoneListing) bool { return member.isNew })
-	if len(olderListings) > 0 && !restores {
+	if len(olderListings) > 0 && !restore {
 		return Outcome{}, nil
 	}
 	if err := u.validateUndo(len(olderListings) > 0); err != nil {
@@ -176,7 +169,7 @@ func (u *listingUndo) undoListing(id ListingID, restores bool) (Outcome, error) 
 		return Outcome{}, err
 	}
 	if len(olderListings) == 0 {
-		if err := u.countReport(first); err != nil {
+		if err := u.countReport(target); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -185,13 +178,14 @@ func (u *listingUndo) undoListing(id ListingID, restores bool) (Outcome, error) 
 		err = u.restoreOlderListings(olderListings)
 	}
 	out := Outcome{Status: StatusRestored, Target: id, Left: remains}
-	if first.isNew {
+	if target.isNew {
 		out.Status = StatusUndone
 	}
 	return out, err
 }
 
-// hasEndedForGood reports whether the listing has ended as an error, by a complaint or with its words destroyed.
+// hasEndedForGood reports whether the listing was lifted as an error, ended by a complaint or
+// erased.
 func (u *undoneListing) hasEndedForGood(now int64) bool {
 	return u.StateAt(now).Terminal() && (u.State == LiftedError || u.endsByComplaint() || u.clearedPhase() != 0)
 }
@@ -200,21 +194,21 @@ func (u *undoneListing) versionRemovedError() error {
 	return refuse(TooOld, "listings", "the earlier version of listing %s is gone, because versions are kept for %d days and %d changes; report it again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
 }
 
-// outcomeWithoutChange returns the outcome for a listing if the undo finds no change that it could take back.
-func (u *listingUndo) outcomeWithoutChange(first *undoneListing) (Outcome, error) {
+// outcomeWithoutChange returns the outcome for a listing that has no change to revert.
+func (u *listingUndo) outcomeWithoutChange(target *undoneListing) (Outcome, error) {
 	switch {
-	case first.StateAt(u.now).Terminal():
-		return Outcome{}, ended(first.ID)
-	case first.isLost || u.coversLeaf(first.Rev.Leaf) || u.coversLeaf(first.Speaker().Leaf):
-		return Outcome{}, first.versionRemovedError()
+	case target.StateAt(u.now).Terminal():
+		return Outcome{}, ended(target.ID)
+	case target.isLost || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.Speaker().Leaf):
+		return Outcome{}, target.versionRemovedError()
 	}
-	return Outcome{Status: Unchanged, Target: first.ID}, nil
+	return Outcome{Status: Unchanged, Target: target.ID}, nil
 }
 
-// readCase reads all listings of the case, and the listings that belonged to it before the changes.
-func (u *listingUndo) readCase(first *undoneListing) error {
-	u.caseListings = []*undoneListing{first}
-	ids := []ListingID{first.ID}
+// readCase reads the listings of the case, including those that left it within the range.
+func (u *listingUndo) readCase(target *undoneListing) error {
+	u.caseListings = []*undoneListing{target}
+	ids := []ListingID{target.ID}
 	for i := 0; i < len(u.caseListings); i++ {
 		members := u.caseListings[i].members()
 		if before := u.caseListings[i].previous; before != nil {
@@ -229,7 +223,7 @@ func (u *listingUndo) readCase(first *undoneListing) error {
 				return err
 			}
 			if len(ids) == MaxFollowers {
-				return refuse(TooMany, "listings", "listing %s was of a case with more than %d others", first.ID, MaxFollowers)
+				return refuse(TooMany, "listings", "listing %s belonged to a case with more than %d others", target.ID, MaxFollowers)
 			}
 			ids, u.caseListings = append(ids, m.Listing), append(u.caseListings, member)
 		}
@@ -238,7 +232,7 @@ func (u *listingUndo) readCase(first *undoneListing) error {
 }
 
 // validateUndo refuses the undo of the whole case if one of its listings cannot be undone.
-func (u *listingUndo) validateUndo(restores bool) error {
+func (u *listingUndo) validateUndo(restore bool) error {
 	newCount := 0
 	for _, member := range u.caseListings {
 		switch {
@@ -248,9 +242,9 @@ func (u *listingUndo) validateUndo(restores bool) error {
 			return ended(member.ID)
 		case member.isLost, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
-		case restores && u.quarantined:
+		case restore && u.quarantined:
 			return refuse(NotPermitted, "author", "a quarantined institution can end listings, but cannot restore any")
-		case restores && member.Disputed() && len(u.caseListings) > 1 && !u.hadSameCase():
+		case restore && member.Disputed() && len(u.caseListings) > 1 && !u.hadSameCase():
 			return refuse(NotPermitted, "listings", "a complaint about listing %s is open, and the undo would change its case; answer the complaint first", member.ID)
 		}
 		if member.isNew {
@@ -272,12 +266,13 @@ func (u *listingUndo) hadSameCase() bool {
 	})
 }
 
-// refuseRelisted refuses to restore a listing if its reporter has listed the subject again since. It finds the
-// subject in the body of the listing. If a replay lacks this body, the recorded outcome decides.
+// refuseRelisted refuses to restore a listing whose subject the reporter has since listed again.
+// The subject is read from the listing's body. If a replay lacks the body, the recorded outcome
+// decides.
 func (u *listingUndo) refuseRelisted(member *undoneListing) error {
-	alreadyReported := refuse(AlreadyExists, "listings", "the reporter of listing %s has reported the same again since", member.ID)
+	errRelisted := refuse(AlreadyExists, "listings", "the reporter of listing %s has reported the same again since", member.ID)
 	if u.recorded == (Outcome{Status: Refused, Refusal: AlreadyExists}) {
-		return alreadyReported
+		return errRelisted
 	}
 	body, err := u.Body(member.previous.Rev)
 	if err != nil || body.Erased() {
@@ -288,19 +283,19 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 		return err
 	}
 	key := member.previous.indexKey(content.Token)
-	id, linked, err := u.Find(key)
+	id, isIndexed, err := u.Find(key)
 	if err != nil {
 		return err
 	}
-	if linked && id != member.ID && !u.willEnd(id) {
+	if isIndexed && id != member.ID && !u.willEnd(id) {
 		other, err := LoadListing(u.step, id)
 		if err != nil {
 			return err
 		}
-		// An undo ends a listing as undone or, if it calls the report abuse, as lifted_error.
+		// An undo sets the state Undone, or LiftedError if it flags abuse.
 		isAbuse := u.IsAbuse && u.coversLeaf(id.Leaf) && other != nil && other.State == LiftedError
 		if other != nil && other.State != Undone && !isAbuse {
-			return alreadyReported
+			return errRelisted
 		}
 	}
 	if key.Beside == (ListingID{}) || len(member.previous.members()) > 1 {
@@ -308,7 +303,7 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 	}
 	hasOther, err := u.hasListingOfSource(key, member)
 	if err == nil && hasOther {
-		return alreadyReported
+		return errRelisted
 	}
 	return err
 }
@@ -318,17 +313,16 @@ func (u *listingUndo) willEnd(id ListingID) bool {
 	return slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool { return member.isNew && member.ID == id })
 }
 
-// hasListingOfSource reports whether the reporter has since made another listing of the same
-// subject from the same source. It also looks at listings that were made beside another listing,
-// and ignores listings of cases.
+// hasListingOfSource reports whether the reporter has since listed the same subject from the same
+// source. It searches all listings under the key, except those that are part of a case.
 func (u *listingUndo) hasListingOfSource(key ListingKey, member *undoneListing) (bool, error) {
 	key.Beside = ListingID{}
 	list, _, err := u.loadBeside(key)
 	if err != nil {
 		return false, err
 	}
-	id, linked, err := u.Find(key)
-	if err == nil && linked {
+	id, isIndexed, err := u.Find(key)
+	if err == nil && isIndexed {
 		var indexed storedListing
 		var isCurrent bool
 		if indexed, isCurrent, err = u.loadCurrent(id); isCurrent {
@@ -340,15 +334,15 @@ func (u *listingUndo) hasListingOfSource(key ListingKey, member *undoneListing) 
 	}), err
 }
 
-// countReport counts a report that is taken back, and closes the complaint about it.
-func (u *listingUndo) countReport(first *undoneListing) error {
-	countedListing := *first.Listing // copied before the complaint is closed
+// countReport charges an undone report to its reporter, and closes any complaint about it.
+func (u *listingUndo) countReport(target *undoneListing) error {
+	countedListing := *target.Listing // copied before the complaint is closed
 	if countedListing.Disputed() {
-		if err := u.concedeComplaint(first); err != nil {
+		if err := u.concedeComplaint(target); err != nil {
 			return err
 		}
 	}
-	if countedListing.State != Withdrawn { // a withdrawn report has counted already
+	if countedListing.State != Withdrawn { // a withdrawn report was already charged
 		u.countUndone(&countedListing)
 	}
 	return nil
@@ -356,8 +350,8 @@ func (u *listingUndo) countReport(first *undoneListing) error {
 
 // concedeComplaint closes the complaint about the new listings as conceded, and reads the listings
 // again.
-func (u *listingUndo) concedeComplaint(first *undoneListing) error {
-	if _, _, err := u.closeComplaintOf(first.Listing, first.record, LiftError); err != nil {
+func (u *listingUndo) concedeComplaint(target *undoneListing) error {
+	if _, _, err := u.closeListingComplaint(target.Listing, target.record, LiftError); err != nil {
 		return err
 	}
 	for _, member := range u.caseListings {
@@ -369,9 +363,9 @@ func (u *listingUndo) concedeComplaint(first *undoneListing) error {
 	return nil
 }
 
-// endNewListings ends the new listings, and returns their remains for the outcome. If leavesCase is
-// true, the new listings also leave the case, because its older listings stay.
-func (u *listingUndo) endNewListings(leavesCase bool) (allRemains string, err error) {
+// endNewListings ends the new listings and returns their remains for the outcome; see cleared.go.
+// If leaveCase is true, they are first split off from the older listings of the case.
+func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err error) {
 	var members []CaseMember
 	for _, member := range u.caseListings {
 		if member.isNew {
@@ -382,8 +376,8 @@ func (u *listingUndo) endNewListings(leavesCase bool) (allRemains string, err er
 		if !member.isNew {
 			continue
 		}
-		l, due := member.Listing, member.purgeAt()
-		if leavesCase {
+		l, oldPurgeAt := member.Listing, member.purgeAt()
+		if leaveCase {
 			l.setMembers(members)
 		}
 		l.DelayFrom = l.delayStartAfterUndo(u.now)
@@ -391,13 +385,13 @@ func (u *listingUndo) endNewListings(leavesCase bool) (allRemains string, err er
 		if u.IsAbuse {
 			l.State = LiftedError
 		}
-		if u.IsAbuse && !leavesCase && len(allRemains) == 0 {
+		if u.IsAbuse && !leaveCase && len(allRemains) == 0 {
 			u.countAbuse(l)
 		}
-		if err := u.saveListing(l, member.record, due); err != nil {
+		if err := u.saveListing(l, member.record, oldPurgeAt); err != nil {
 			return "", err
 		}
-		remains, err := u.destroyWords(l, l.appendTo(nil), len(allRemains)/remainsBytes)
+		remains, err := u.destroyText(l, l.appendTo(nil), len(allRemains)/remainsBytes)
 		if err != nil {
 			return "", err
 		}
@@ -406,22 +400,23 @@ func (u *listingUndo) endNewListings(leavesCase bool) (allRemains string, err er
 	return allRemains, nil
 }
 
-// markAsAbuse changes listings that an earlier undo has ended to lifted_error, and counts their report as an error.
-func (u *listingUndo) markAsAbuse(first *undoneListing) (Outcome, error) {
-	if err := u.reserveChanges(first.Listing); err != nil {
+// markAsAbuse changes already undone listings to lifted_error, and charges their report as an
+// error.
+func (u *listingUndo) markAsAbuse(target *undoneListing) (Outcome, error) {
+	if err := u.reserveChanges(target.Listing); err != nil {
 		return Outcome{}, err
 	}
-	u.countAbuse(first.Listing)
-	for _, m := range first.members() {
+	u.countAbuse(target.Listing)
+	for _, m := range target.members() {
 		l, raw, err := u.loadMember(m.Listing)
 		if err != nil {
 			return Outcome{}, err
 		}
-		due := l.purgeAt()
+		oldPurgeAt := l.purgeAt()
 		l.State, l.ChangedAt = LiftedError, u.now
-		if err := u.saveListing(l, raw, due); err != nil {
+		if err := u.saveListing(l, raw, oldPurgeAt); err != nil {
 			return Outcome{}, err
 		}
 	}
-	return Outcome{Status: StatusUndone, Target: first.ID}, nil
+	return Outcome{Status: StatusUndone, Target: target.ID}, nil
 }

@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// readCheckData returns the data that checks use: the words, the case and the measures taken, of
-// each listing that is in force or suspended. It leaves out the expiry and the date of the source,
-// because an undo does not take back an extension.
+// readCheckData returns the data that payment checks would see, for each listing that is in force
+// or suspended. It omits the expiry and the source date, because an undo does not revert
+// extensions.
 func (network *testNetwork) readCheckData() map[ListingID]string {
 	network.t.Helper()
 	data := map[ListingID]string{}
@@ -22,15 +22,15 @@ func (network *testNetwork) readCheckData() map[ListingID]string {
 		}
 		body, err := (&step{State: network.state}).effectiveBody(l)
 		if err != nil || body.Erased() {
-			network.t.Fatalf("the words of listing %s: %v", l.ID, err)
+			network.t.Fatalf("the body of listing %s: %v", l.ID, err)
 		}
 		content, err := DecodeListingBody(body.Data)
 		if err != nil {
 			network.t.Fatal(err)
 		}
-		id, linked, err := network.state.Find(l.indexKey(content.Token))
-		if err != nil || !linked || id != l.ID {
-			network.t.Fatalf("listing %s is in force, and its link leads to %s, %t, %v", l.ID, id, linked, err)
+		id, isIndexed, err := network.state.Find(l.indexKey(content.Token))
+		if err != nil || !isIndexed || id != l.ID {
+			network.t.Fatalf("listing %s is in force, and its link leads to %s, %t, %v", l.ID, id, isIndexed, err)
 		}
 		item := l.Item
 		item.Expiry, item.SourceDate, item.Commitment = 0, 0, Hash{}
@@ -39,8 +39,8 @@ func (network *testNetwork) readCheckData() map[ListingID]string {
 	return data
 }
 
-// undoCommand returns a command that undoes the acquirer's changes since a leaf, for the listings
-// with these ids, or for all its listings if there are no ids.
+// undoCommand returns a command that undoes the acquirer's changes since ledger index from. Without
+// ids, it covers all of the acquirer's listings.
 func (network *testNetwork) undoCommand(from int, ids ...ListingID) *Command {
 	if len(ids) == 0 {
 		for _, l := range network.state.listings() {
@@ -52,7 +52,7 @@ func (network *testNetwork) undoCommand(from int, ids ...ListingID) *Command {
 	return network.command(acquirer, 1, &Undo{Reporter: acquirer.id, From: uint64(from), To: uint64(len(network.log)), Listings: ids})
 }
 
-// sendUndo sends an undo, and returns the name of the status or refusal of each listing.
+// sendUndo sends an undo and returns each listing's status or refusal.
 func (network *testNetwork) sendUndo(c *Command) (results []string) {
 	network.t.Helper()
 	for _, out := range network.mustAccept(c, nil).Outcomes {
@@ -94,9 +94,9 @@ func TestUndoRestoresTheListingsBeforeAnImport(t *testing.T) {
 
 	newID := ListingID{Leaf: uint64(from)}
 	newID.Item = 3
-	named := []ListingID{id(0), id(1), id(2), id(3), id(4), newID}
+	ids := []ListingID{id(0), id(1), id(2), id(3), id(4), newID}
 	want := []string{"restored", "restored", "unchanged", "restored", "unchanged", "undone"}
-	if got := network.sendUndo(network.undoCommand(from, named...)); !slices.Equal(got, want) {
+	if got := network.sendUndo(network.undoCommand(from, ids...)); !slices.Equal(got, want) {
 		t.Errorf("the outcomes of the undo are %q, want %q", got, want)
 	}
 	if after := network.readCheckData(); !maps.Equal(after, before) {
@@ -109,16 +109,16 @@ func TestUndoRestoresTheListingsBeforeAnImport(t *testing.T) {
 		t.Errorf("the extension was taken back")
 	}
 	if l, body := network.listing(newID), network.storedBody(newID); l.State != Undone || body.Tier != 0 || body.Token != reports[5].body.Token {
-		t.Errorf("the new listing is %s and says %+v", l.State, body)
+		t.Errorf("new listing: got state %s and body %+v, want undone with only the token", l.State, body)
 	}
 	if network.state.count(TableEarlierVersions) != 0 {
-		t.Errorf("%d earlier listings are kept", network.state.count(TableEarlierVersions))
+		t.Errorf("%d earlier versions are kept", network.state.count(TableEarlierVersions))
 	}
-	if got := network.sendUndo(network.undoCommand(from, named...)); !slices.Equal(got, slices.Repeat([]string{"unchanged"}, 6)) {
-		t.Errorf("the second undo came to %q", got)
+	if got := network.sendUndo(network.undoCommand(from, ids...)); !slices.Equal(got, slices.Repeat([]string{"unchanged"}, 6)) {
+		t.Errorf("second undo: got %q, want unchanged", got)
 	}
 	if got := resultOf(network.publishAs(acquirer, reports[5])); got != "created" {
-		t.Errorf("the corrected list is %s", got)
+		t.Errorf("corrected import: got %s, want created", got)
 	}
 	network.replay(t, true, func(int, ItemID) bool { return false })
 }
@@ -129,7 +129,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 	var bodies []Body
 	for range rapid.IntRange(1, 5).Draw(t, "items") {
 		item, body := drawReport(t, network)
-		for item.Op == ItemLift && item.Reason == LiftError { // a lift as an error destroys the words
+		for item.Op == ItemLift && item.Reason == LiftError { // such a lift destroys the text for good
 			item, body = drawReport(t, network)
 		}
 		items, bodies = append(items, item), append(bodies, body)
@@ -141,8 +141,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 	return network.sign(network.command(acquirer, 1, &Listings{}, items...), bodies)
 }
 
-// After an import is undone, checks must use the same data as before it, whatever the import did to
-// listings and cases.
+// After any import is undone, payment checks must see the same data as before the import.
 func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := newNetworkAtProtocol8(rt)
@@ -163,9 +162,9 @@ func TestChecksAreTheSameAfterAnUndo(t *testing.T) {
 			results = network.sendUndo(network.undoCommand(from))
 		}
 		after := network.readCheckData()
-		for id, words := range before {
-			if l := network.listing(id); after[id] != words && l.StateAt(network.now) != Expired {
-				rt.Fatalf("after the undo, the data of listing %s is\n%s, and before the import\n%s\n%v", id, after[id], words, results)
+		for id, wantData := range before {
+			if l := network.listing(id); after[id] != wantData && l.StateAt(network.now) != Expired {
+				rt.Fatalf("after the undo, the data of listing %s is\n%s, and before the import\n%s\n%v", id, after[id], wantData, results)
 			}
 			delete(after, id)
 		}
@@ -206,7 +205,7 @@ func TestUndoNeedsTheReporterOrTheHub(t *testing.T) {
 				t.Errorf("got %s, want %s", refusalKindOf(res), c.want)
 			}
 			if c.want == Accepted && resultOf(res) != "bad_field" {
-				t.Errorf("the undo of another institution's listing came to %s", resultOf(res))
+				t.Errorf("the undo of another institution's listing: got %s, want bad_field", resultOf(res))
 			}
 		})
 	}
@@ -214,7 +213,7 @@ func TestUndoNeedsTheReporterOrTheHub(t *testing.T) {
 		t.Fatalf("the listing is %s", l.State)
 	}
 	if got := network.sendUndo(network.command(hub, 2, undo(noChange))); got[0] != "undone" {
-		t.Errorf("the undo by the hub came to %q", got)
+		t.Errorf("undo by the hub: got %q, want undone", got)
 	}
 }
 
@@ -230,19 +229,19 @@ func TestHubCanMarkAnImportAsAbuse(t *testing.T) {
 		}
 		p := &Undo{Reporter: acquirer.id, From: uint64(from), To: uint64(len(network.log)), IsAbuse: true, Listings: []ListingID{id}}
 		if got := network.sendUndo(network.command(hub, 2, p)); got[0] != "undone" || network.listing(id).State != LiftedError {
-			t.Errorf("the undo came to %q, and the listing is %s", got, network.listing(id).State)
+			t.Errorf("got %q and state %s, want undone and lifted_error", got, network.listing(id).State)
 		}
 		if got := network.sendUndo(network.command(hub, 2, p)); got[0] != "unchanged" {
-			t.Errorf("the second undo came to %q", got)
+			t.Errorf("second undo: got %q, want unchanged", got)
 		}
 		if got := resultOf(network.publishAs(acquirer, r)); got != "cleared" {
-			t.Errorf("the same report is %s", got)
+			t.Errorf("repeated report: got %s, want cleared", got)
 		}
 	}
 }
 
-// newNetworkWithRevision returns a network in which the acquirer has revised its own listing in the
-// last leaf. From is the number of this leaf.
+// newNetworkWithRevision returns a network whose last command, at ledger index from, revised a
+// listing of the acquirer.
 func newNetworkWithRevision(t *testing.T) (network *testNetwork, id ListingID, r report, from int) {
 	network = newNetworkAtProtocol8(t)
 	r = reportOn(KindPhone, 1, network.now)
@@ -254,7 +253,7 @@ func newNetworkWithRevision(t *testing.T) (network *testNetwork, id ListingID, r
 	return network, id, r, from
 }
 
-func TestUndoKeepsTheActsOfOtherInstitutions(t *testing.T) {
+func TestUndoRespectsOtherInstitutions(t *testing.T) {
 	for name, c := range map[string]struct {
 		act   func(network *testNetwork, id ListingID, r report)
 		want  string
@@ -293,7 +292,7 @@ func TestUndoKeepsTheActsOfOtherInstitutions(t *testing.T) {
 			c.act(network, id, r)
 			got := network.sendUndo(network.undoCommand(from))
 			if got[0] != c.want || network.listing(id).StateAt(network.now) != c.state {
-				t.Errorf("the undo comes to %q, and the listing is %s; want %s, %s", got, network.listing(id).StateAt(network.now), c.want, c.state)
+				t.Errorf("got %q and state %s; want %s, %s", got, network.listing(id).StateAt(network.now), c.want, c.state)
 			}
 			for id, body := range network.state.bodies {
 				if strings.Contains(string(body.Data), "wrong") && c.want == "restored" {
@@ -312,13 +311,13 @@ func TestLaterChangeMustBeUndoneFirst(t *testing.T) {
 	network.publish(acquirer, 1, r)
 	p := &Undo{Reporter: acquirer.id, From: uint64(from), To: to, Listings: []ListingID{id}}
 	if got := network.sendUndo(network.command(acquirer, 1, p)); got[0] != "already_exists" || network.storedBody(id).Note != "right" {
-		t.Errorf("the undo came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("undo: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 	if got := network.sendUndo(network.undoCommand(int(to), id)); got[0] != "restored" || network.storedBody(id).Note != "wrong" {
-		t.Errorf("the undo of the later change came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("the undo of the later change: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 	if got := network.sendUndo(network.command(acquirer, 1, p)); got[0] != "restored" || network.storedBody(id).Note != "" {
-		t.Errorf("then the undo of the earlier change came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("then the undo of the earlier change: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 }
 
@@ -329,47 +328,47 @@ func TestUndoConcedesTheComplaint(t *testing.T) {
 	id := ListingID{Leaf: uint64(from)}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
 	if got := network.sendUndo(network.undoCommand(from)); got[0] != "undone" || network.complaint("one").State != Conceded {
-		t.Errorf("the undo came to %q, and the complaint is %s", got, network.complaint("one").State)
+		t.Errorf("got %q and complaint state %s, want undone and conceded", got, network.complaint("one").State)
 	}
 }
 
-// A subject on two lists has two listings. If one of them was withdrawn and reported again, an undo
-// must not restore the old one beside the new one.
-func TestUndoRestoresNoSecondListingOfASource(t *testing.T) {
+// A subject on two lists has two listings. If one listing was withdrawn and then reported anew, an
+// undo must not restore it as a duplicate.
+func TestUndoDoesNotDuplicateAListingOfASource(t *testing.T) {
 	network := newNetworkAtProtocol8(t)
-	one, two := reportOn(KindPhone, 1, network.now), reportOn(KindPhone, 1, network.now)
-	one.item.Origin, two.item.Origin = OriginNamed(OriginAuthority, "one"), OriginNamed(OriginAuthority, "two")
-	network.publish(acquirer, 1, one, two)
+	firstReport, secondReport := reportOn(KindPhone, 1, network.now), reportOn(KindPhone, 1, network.now)
+	firstReport.item.Origin, secondReport.item.Origin = OriginNamed(OriginAuthority, "one"), OriginNamed(OriginAuthority, "two")
+	network.publish(acquirer, 1, firstReport, secondReport)
 	from := len(network.log)
 	id := ListingID{Leaf: uint64(from - 1), Item: 1}
 	network.lift(acquirer, id, LiftWithdrawn)
 	to := uint64(len(network.log))
-	network.publish(acquirer, 1, two)
+	network.publish(acquirer, 1, secondReport)
 	p := &Undo{Reporter: acquirer.id, From: uint64(from), To: to, Listings: []ListingID{id}}
 	if got := network.sendUndo(network.command(acquirer, 1, p)); got[0] != "already_exists" {
-		t.Errorf("the undo came to %q", got)
+		t.Errorf("undo: unexpected result %q", got)
 	}
 	if got := network.sendUndo(network.undoCommand(int(to), ListingID{Leaf: to})); got[0] != "undone" {
-		t.Errorf("the second report came to %q", got)
+		t.Errorf("undo of the new report: got %q, want undone", got)
 	}
 	if got := network.sendUndo(network.command(acquirer, 1, p)); got[0] != "restored" {
-		t.Errorf("then the first came to %q", got)
+		t.Errorf("undo of the withdrawal: got %q, want restored", got)
 	}
 }
 
-// A quarantined institution can undo the reports of a wrong list, but its undo restores no listing.
+// A quarantined institution's undo can end listings, but cannot restore any.
 func TestQuarantinedReporterCanOnlyEndListings(t *testing.T) {
 	network, id, _, from := newNetworkWithRevision(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 2, network.now))
 	newID := ListingID{Leaf: uint64(len(network.log) - 1)}
 	network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageQuarantined}), nil)
 	if got := network.sendUndo(network.undoCommand(from, id, newID)); !slices.Equal(got, []string{"not_permitted", "undone"}) {
-		t.Errorf("the undo came to %q", got)
+		t.Errorf("undo: unexpected result %q", got)
 	}
 }
 
-// The undo of two changes must restore the version before the first one. If this version has been
-// removed, the undo must not restore the version between the changes.
+// Undoing two changes requires the version before the first change. If that version is gone, the
+// undo must not fall back to the intermediate version.
 func TestUndoNeedsTheVersionBeforeTheChanges(t *testing.T) {
 	network, id, r, from := newNetworkWithRevision(t)
 	network.now += 5 * day
@@ -378,14 +377,14 @@ func TestUndoNeedsTheVersionBeforeTheChanges(t *testing.T) {
 	network.now += 3 * day
 	network.publish(wallet, 1, reportOn(KindPhone, 9, network.now))
 	if got := network.sendUndo(network.undoCommand(from, id)); got[0] != "too_old" || network.storedBody(id).Note != "wrong again" {
-		t.Errorf("the undo came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("undo: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 	if got := network.sendUndo(network.undoCommand(from+1, id)); got[0] != "restored" || network.storedBody(id).Note != "wrong" {
-		t.Errorf("the last change came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("the last change: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 }
 
-// If a list changes its words every night, the earlier words are kept for a week only.
+// If an import revises its listings every night, only a week of earlier versions is kept.
 func TestEarlierVersionsAreRemovedAfterAWeek(t *testing.T) {
 	network := newNetworkAtProtocol8(t)
 	reports := make([]report, 100)
@@ -400,14 +399,14 @@ func TestEarlierVersionsAreRemovedAfterAWeek(t *testing.T) {
 		maxKept = max(maxKept, network.state.count(TableEarlierVersions))
 	}
 	if want := 8 * len(reports); maxKept > want {
-		t.Errorf("%d earlier listings were kept, want %d at most", maxKept, want)
+		t.Errorf("%d earlier versions were kept, want %d at most", maxKept, want)
 	}
 	network.now += 8 * day
 	for range 30 {
 		network.publish(wallet, 1, reportOn(KindPhone, 999, network.now))
 	}
 	if n := network.state.count(TableEarlierVersions); n != 0 {
-		t.Errorf("%d earlier listings stay", n)
+		t.Errorf("%d earlier versions stay", n)
 	}
 	if len(network.state.bodies) != network.state.count(TableListings) {
 		t.Errorf("%d bodies for %d listings", len(network.state.bodies), network.state.count(TableListings))
@@ -427,9 +426,9 @@ func TestNumberOfEarlierVersionsIsLimited(t *testing.T) {
 	}
 	id := ListingID{Leaf: uint64(from)}
 	if got := network.sendUndo(network.undoCommand(from+1, id)); got[0] != "too_old" {
-		t.Errorf("the undo of all changes came to %q, although the first version was removed", got)
+		t.Errorf("undo of all changes: got %q, want too_old", got)
 	}
 	if got := network.sendUndo(network.undoCommand(len(network.log)-6, id)); got[0] != "restored" || network.storedBody(id).Note != fmt.Sprint(3*MaxEarlierVersions-6) {
-		t.Errorf("the undo of the last five changes came to %q, and the listing says %q", got, network.storedBody(id).Note)
+		t.Errorf("the undo of the last five changes: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 }

@@ -11,12 +11,12 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 		}
 	}
 	if len(olderListings) > 0 && current == nil && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < EarlyLiftDays*dayMillis {
-		u.countReports(u.Reporter, 1, 0) // countLift has subtracted the withdrawn report
+		u.countReports(u.Reporter, 1, 0) // countLift subtracted the withdrawn report
 	}
 	for _, member := range olderListings {
 		next := *member.previous
 		next.ReportedAt, next.ChangedAt, next.Taken, next.Dispute = member.ReportedAt, u.now, member.Taken, member.Dispute
-		next.Revisions = max(revisions, revisions+1) // the largest number stays, because +1 would be zero
+		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
 		next.setExpiry(member.previous.reporterExpiry())
 		u.suspendAgain(&next, current)
@@ -27,8 +27,8 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 	return nil
 }
 
-// suspendAgain corrects a restored version if the hub has suspended or resumed the listing since. If the hub itself
-// sends the undo, the restored version is not suspended again.
+// suspendAgain carries the hub's later suspension or resumption over to the restored version. A
+// suspension is not carried over if the hub itself sends the undo.
 func (u *listingUndo) suspendAgain(next, current *Listing) {
 	switch {
 	case current == nil:

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Vocabulary has the valid values (words) of one field of a payment, such as the channel. It is
-// used to read queries, and to give hints to authors of rules. Replicated data does not depend on
-// it, so a new version of the program can add words.
+// Vocabulary is the set of documented values ("words") for one payment field, such as the channel.
+// It is used to parse queries and to give hints to rule authors. Replicated data does not depend on
+// it, so a new release can add words.
 type Vocabulary struct {
 	words     []string
-	hashTable [64]string  // most words, each at its hashIndex, for a fast lookup
-	codes     *codeSet    // all words, if they are codes of capital letters
-	synonyms  [][2]string // pairs of a word that others use and the documented word
+	hashTable [64]string  // fast path; a word that lost a collision is only in words
+	codes     *codeSet    // set if the words are codes of capital letters
+	synonyms  [][2]string // pairs of synonym and documented word
 }
 
 // The vocabularies of a payment.
@@ -30,8 +30,9 @@ var (
 	Countries = newCodes(countries, [][2]string{{"UK", "GB"}})
 )
 
-// endedCurrencies has currencies that ended in 2017 or later. They stay valid, because a check can
-// be about a payment of that time, and because some terminals use the old code for years.
+// endedCurrencies lists currencies that were discontinued in 2017 or later. They remain valid,
+// because a check can concern an old payment, and some terminals keep sending an old code for
+// years.
 const endedCurrencies = " ANG BGN BYR CUC HRK MRO SLL STD VEF ZWL"
 
 // currencies begins with the most common currencies, because a misspelt code probably means one of
@@ -45,7 +46,7 @@ const currencies = "CNY USD EUR HKD JPY GBP KRW THB SGD MYR TWD MOP AUD CAD " +
 	"SYP SZL TJS TMT TND TOP TRY TTD TZS UAH UGX USN UYI UYU UYW UZS VED VES VND VUV WST XAD XAF XAG " +
 	"XAU XBA XBB XBC XBD XCD XCG XDR XOF XPD XPF XPT XSU XTS XUA XXX YER ZAR ZMW ZWG"
 
-// countries includes XK for Kosovo, as in all payment networks. ISO leaves this code to its users.
+// countries includes XK for Kosovo, a user-assigned ISO code that all payment networks use.
 const countries = "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS " +
 	"BT BV BW BY BZ CA CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE " +
 	"EG EH ER ES ET FI FJ FK FM FO FR GA GB GD GE GF GG GH GI GL GM GN GP GQ GR GS GT GU GW GY HK HM " +
@@ -63,7 +64,7 @@ func newWords(words ...string) *Vocabulary {
 	return v
 }
 
-// withSynonyms sets other words that are in use, each with the documented word that it means.
+// withSynonyms sets v.synonyms and returns v.
 func (v *Vocabulary) withSynonyms(synonyms [][2]string) *Vocabulary {
 	v.synonyms = synonyms
 	return v
@@ -81,8 +82,8 @@ func newCodes(list string, synonyms [][2]string) *Vocabulary {
 // codeSet has a bit for each code of two or three capital letters.
 type codeSet [(1<<15 + 1<<10) / 64]uint64
 
-// codeNumber returns a number with five bits for each letter. A letter has a value from 0 to 25.
-// Other characters are either refused or have a value from 26 to 31, and no code has such a value.
+// codeNumber returns a code's bit index in a codeSet, using five bits per letter. Letters map to 0
+// through 25. Any other input yields an index that no valid code has.
 func codeNumber(code string) uint {
 	const invalidCode = 31 // no code has this number, because letters end at 25
 	switch len(code) {
@@ -113,8 +114,8 @@ func (v *Vocabulary) Has(word string) bool {
 // hashIndex returns the index of a word in [Vocabulary.hashTable].
 func hashIndex(word string) byte { return (byte(len(word)*37) ^ word[0] ^ word[len(word)-1]<<2) % 64 }
 
-// Named returns the documented word that a word means, such as CNY for RMB. Letter case does not
-// matter, nor whether the parts are joined by _, a hyphen or a space.
+// Named returns the documented form of word, such as CNY for RMB. It compares words as [SameWord]
+// does.
 func (v *Vocabulary) Named(word string) (documented string, ok bool) {
 	if v.Has(word) {
 		return word, true
@@ -132,8 +133,8 @@ func (v *Vocabulary) Named(word string) (documented string, ok bool) {
 	return "", false
 }
 
-// SameWord reports whether two words differ only in letter case and in the characters that join
-// their parts.
+// SameWord reports whether a and b are equal, ignoring ASCII case and treating underscore, hyphen
+// and space alike.
 func SameWord(a, b string) bool {
 	if len(a) != len(b) {
 		return false
@@ -146,7 +147,8 @@ func SameWord(a, b string) bool {
 	return true
 }
 
-// FoldWord returns one spelling for all words that are the same to [SameWord].
+// FoldWord returns a canonical spelling, which is equal for all words that [SameWord] considers
+// equal.
 func FoldWord(word string) string {
 	for i := range len(word) {
 		if foldByte(word[i]) != word[i] {

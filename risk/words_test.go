@@ -18,10 +18,10 @@ func TestNamedReadsEachSpelling(t *testing.T) {
 		{Countries, "C", ""}, {Countries, "CHN", ""}, {Countries, "中", ""},
 	} {
 		if got, ok := test.vocabulary.Named(test.word); got != test.want || ok != (test.want != "") {
-			t.Errorf("%q is %q (%t), want %q", test.word, got, ok, test.want)
+			t.Errorf("Named(%q) = %q, %t; want %q", test.word, got, ok, test.want)
 		}
 		if got := test.vocabulary.Has(test.word); got != (test.want != "" && test.word == test.want) {
-			t.Errorf("%q is documented: %t", test.word, got)
+			t.Errorf("Has(%q) = %t, want the opposite", test.word, got)
 		}
 	}
 }
@@ -31,7 +31,7 @@ func TestDocumentedWordsAreUnique(t *testing.T) {
 		seen := map[string]bool{}
 		for _, word := range v.Words() {
 			if got, ok := v.Named(word); !ok || got != word || !v.Has(word) || seen[FoldWord(word)] {
-				t.Errorf("%q is %q", word, got)
+				t.Errorf("%q is duplicated or resolves to %q", word, got)
 			}
 			seen[FoldWord(word)] = true
 		}
@@ -42,6 +42,6 @@ func TestDocumentedWordsAreUnique(t *testing.T) {
 		}
 	}
 	if n, m := len(Currencies.words), len(Countries.words); n != 188 || m != 250 {
-		t.Errorf("%d currencies and %d countries", n, m)
+		t.Errorf("got %d currencies and %d countries, want 188 and 250", n, m)
 	}
 }

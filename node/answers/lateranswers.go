@@ -7,9 +7,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// EachStricterAnswer calls visit for each stored answer that is stricter than allow and that this node has
-// given to its own institution, the newest first. The time of the answers is at least from and less than
-// to, in Unix milliseconds. It stops if visit returns false.
+// EachStricterAnswer calls visit, newest first, for each stored answer to this node's institution
+// whose advice is stricter than allow. It covers the interval [from, to) in Unix milliseconds, and
+// stops when visit returns false.
 func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
 	if s.Archive == nil {
 		return nil
@@ -17,13 +17,13 @@ func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit 
 	return s.Archive.Advised(ctx, s.Institution(), from, to, visit)
 }
 
-// HaveLaterAnswers reports for each of at most 1,000 answers whether another node of the institution has
-// answered a later check of the same payment. It ignores nodes that cannot be reached.
+// HaveLaterAnswers reports, for each answer, whether another node of the institution answered a
+// later check of the same payment. It accepts up to 1,000 answers, and ignores unreachable nodes.
 func (s *Service) HaveLaterAnswers(ctx context.Context, answers []*apiv1.Decision) []bool {
-	later := make([]bool, len(answers))
+	hasLater := make([]bool, len(answers))
 	siblings, err := s.Siblings()
 	if err != nil {
-		return later
+		return hasLater
 	}
 	payments := make([]*apiv1.PaymentOutcome, len(answers))
 	for i, d := range answers {
@@ -34,9 +34,9 @@ func (s *Service) HaveLaterAnswers(ctx context.Context, answers []*apiv1.Decisio
 		s.Log.Warn("the answers of the institution's other nodes are not known", "error", err)
 	}
 	for i, d := range answers {
-		later[i] = slices.ContainsFunc(otherAnswers.Of(i), func(other *apiv1.Decision) bool {
+		hasLater[i] = slices.ContainsFunc(otherAnswers.Of(i), func(other *apiv1.Decision) bool {
 			return (other.AtMs > d.AtMs || other.AtMs == d.AtMs && other.Id > d.Id) && !d.OtherPayment(other)
 		})
 	}
-	return later
+	return hasLater
 }

@@ -41,7 +41,7 @@ func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, tr
 // and from the given nodes of the institution. The subject must have tokens.
 func (s *Service) NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
 	req := &apiv1.ListDecisionsRequest{Subject: subject, ThisNode: true, Institution: s.Institution()}
-	pages, _, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
+	pages, _, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
 		return c.ListDecisions(ctx, req)
 	})
 	if err != nil {

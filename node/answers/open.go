@@ -1,11 +1,13 @@
-// Package answers records a node's answers to checks, finds answers at all nodes of the institution, and
-// records the outcomes of payments, such as charged_back. Package decisions has the format of these
-// records, and finds the answers of one node:
+// Package answers records a node's answers to payment checks, and searches for them across all
+// nodes of the institution. It also records the outcomes of payments, such as charged_back. Package
+// decisions defines the record format and searches a single node.
 //
-//   - open.go: opens the node's logs, in which answers to checks are recorded
-//   - service.go: finds answers at all nodes
-//   - lateranswers.go: finds the payments that were checked again later
-//   - outcomes.go: records the outcomes of payments at all nodes
+// The files are:
+//
+//	open.go          opens the logs in which answers are recorded
+//	service.go       searches all nodes
+//	lateranswers.go  finds payments that were checked again later
+//	outcomes.go      records outcomes at all nodes
 package answers
 
 import (
@@ -20,9 +22,9 @@ import (
 	"github.com/risknet/risknet/node/serving"
 )
 
-// Service answers calls about decisions (the records of answers to checks). A node can serve several
-// institutions, and each sees only its own decisions. So a node that asks the institution's other nodes
-// also sends them the name of its caller's institution.
+// Service implements the API for decisions, which are the stored answers to checks. A node can
+// serve several institutions, and each sees only its own decisions. A request forwarded to another
+// node therefore includes the caller's institution.
 type Service struct {
 	apiv1.UnimplementedDecisionsServer
 	*env.Env

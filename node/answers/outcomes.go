@@ -23,63 +23,63 @@ import (
 // maxOutcomes is the maximum number of outcomes in one message.
 const maxOutcomes = 1_000
 
-// ReportOutcomes records outcomes (how payments ended, such as charged_back) at all nodes of the
-// institution. Several payments may have the same transaction id. So the node that the caller has chosen
-// first finds the answers that each outcome is about, and then sends the ids of these answers to the other
-// nodes. Nodes of earlier releases understand such a request too.
+// ReportOutcomes records how payments ended, such as charged_back, at all nodes of the institution.
+// Transaction ids are not unique, so the receiving node first resolves each outcome to specific
+// answers. It then forwards the outcomes by answer id, which nodes of earlier releases understand
+// too.
 func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
-	asker, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
 	if err := validateOutcomes(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
-	for _, o := range req.Outcomes { // earlier releases kept placeholders such as "null" as ids
+	for _, o := range req.Outcomes { // earlier releases stored placeholders such as "null" as ids
 		o.TransactionId = serving.UsableTransactionID(o.TransactionId)
 	}
 	if req, err = s.tokenizeOutcomes(ctx, req); err != nil {
 		return nil, err
 	}
-	out := &apiv1.ReportOutcomesResponse{Results: make([]*apiv1.PaymentOutcomeResult, len(req.Outcomes))}
+	response := &apiv1.ReportOutcomesResponse{Results: make([]*apiv1.PaymentOutcomeResult, len(req.Outcomes))}
 	var siblings []*risk.PutNode
-	if !asker.OnlyThisNode {
+	if !caller.OnlyThisNode {
 		if siblings, err = s.Siblings(); err != nil {
 			return nil, err
 		}
 	}
-	otherAnswers, unreachable, err := s.findPayments(ctx, siblings, req.Outcomes, asker.Institution)
+	otherAnswers, unreachable, err := s.findPayments(ctx, siblings, req.Outcomes, caller.Institution)
 	if err != nil {
 		return nil, err
 	}
-	recorded, err := s.recordLocally(ctx, req.Outcomes, asker.Institution, otherAnswers)
+	recorded, err := s.recordLocally(ctx, req.Outcomes, caller.Institution, otherAnswers)
 	if err != nil {
 		return nil, err
 	}
-	missingReasons := make([]string, len(req.Outcomes)) // for each outcome: why this node has no answer
-	for i, noted := range recorded {
-		out.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: noted.Decisions}
+	missingReasons := make([]string, len(req.Outcomes)) // why this node has no answer, per outcome
+	for i, local := range recorded {
+		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: local.Decisions}
 		if s.Archive == nil {
 			missingReasons[i] = status.Convert(ErrDecisionsOff).Message()
 		}
-		if _, isNotKept := errors.AsType[*decisions.NotKeptError](noted.Err); isNotKept {
-			missingReasons[i] = noted.Err.Error()
-		} else if noted.Err != nil {
-			out.Results[i].Error = noted.Err.Error()
+		if _, isNotKept := errors.AsType[*decisions.NotKeptError](local.Err); isNotKept {
+			missingReasons[i] = local.Err.Error()
+		} else if local.Err != nil {
+			response.Results[i].Error = local.Err.Error()
 		}
 	}
-	if asker.IsNode {
-		return out, nil // the calling node names the outcomes for which no node has an answer
+	if caller.IsNode {
+		return response, nil // the calling node reports unmatched outcomes itself
 	}
-	if err := s.reportToSiblings(ctx, siblings, req.Outcomes, asker.Institution, recorded, unreachable, out.Results); err != nil {
+	if err := s.reportToSiblings(ctx, siblings, req.Outcomes, caller.Institution, recorded, unreachable, response.Results); err != nil {
 		return nil, err
 	}
-	for i, result := range out.Results {
+	for i, result := range response.Results {
 		if result.Decisions == 0 && result.Error == "" {
 			result.Error = missingReasons[i]
 		}
 	}
-	return out, nil
+	return response, nil
 }
 
 func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {
@@ -93,7 +93,8 @@ func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {
 	return err
 }
 
-// tokenizeOutcomes replaces identifiers by tokens, because identifiers must not leave this node.
+// tokenizeOutcomes replaces identifiers with their keyed hashes (tokens), because identifiers must
+// not leave this node.
 func (s *Service) tokenizeOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesRequest, error) {
 	isRaw := func(subject *apiv1.Subject) bool { return subject.Value != "" }
 	if !slices.ContainsFunc(req.Outcomes, func(o *apiv1.PaymentOutcome) bool { return slices.ContainsFunc(o.Subjects, isRaw) }) {
@@ -102,7 +103,7 @@ func (s *Service) tokenizeOutcomes(ctx context.Context, req *apiv1.ReportOutcome
 	req = proto.CloneOf(req)
 	for _, o := range req.Outcomes {
 		for _, subject := range o.Subjects {
-			if err := s.replaceByTokens(ctx, subject); err != nil {
+			if err := s.replaceWithTokens(ctx, subject); err != nil {
 				return nil, err
 			}
 		}
@@ -110,9 +111,9 @@ func (s *Service) tokenizeOutcomes(ctx context.Context, req *apiv1.ReportOutcome
 	return req, nil
 }
 
-// recordLocally records outcomes for this node's answers. otherAnswers has the answers of other
-// nodes to payments with the same transaction ids. A node that keeps no decisions only selects the
-// answers of other nodes that each outcome is about.
+// recordLocally records outcomes for this node's answers. otherAnswers holds the other nodes'
+// answers with the same transaction ids. If this node stores no decisions, recordLocally only
+// matches the outcomes to otherAnswers.
 func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers decisions.PeerAnswers) ([]decisions.NotedWithPeers, error) {
 	if s.Archive != nil {
 		recorded, err := s.Archive.ReportWithPeers(ctx, outcomes, institution, otherAnswers)
@@ -129,55 +130,56 @@ func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOu
 
 // findPayments asks the other nodes for their answers to payments with the transaction ids of the
 // outcomes.
-func (s *Service) findPayments(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string) (found decisions.PeerAnswers, unreachable []string, err error) {
-	in := &apiv1.FindPaymentsRequest{Institution: institution}
+func (s *Service) findPayments(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
+	request := &apiv1.FindPaymentsRequest{Institution: institution}
 	var outcomeIndexes []int // index of the outcome for each transaction id
 	for i, o := range outcomes {
 		if o.TransactionId != "" {
-			in.TransactionIds, outcomeIndexes = append(in.TransactionIds, o.TransactionId), append(outcomeIndexes, i)
+			request.TransactionIds, outcomeIndexes = append(request.TransactionIds, o.TransactionId), append(outcomeIndexes, i)
 		}
 	}
 	if len(siblings) == 0 || len(outcomeIndexes) == 0 {
-		return found, nil, nil
+		return peerAnswers, nil, nil
 	}
-	answers, unreachable, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
-		out, err := c.FindPayments(ctx, in)
+	responses, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
+		reply, err := c.FindPayments(ctx, request)
 		if status.Code(err) == codes.Unimplemented {
-			return findPaymentsOneByOne(ctx, c, in)
+			return findPaymentsOneByOne(ctx, c, request)
 		}
-		return out, err
+		return reply, err
 	})
-	found = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Faults: map[int]string{}, IsIncomplete: len(unreachable) > 0}
-	for _, answer := range answers {
-		for i, payment := range answer.Found[:min(len(answer.Found), len(outcomeIndexes))] {
-			found.Answers[outcomeIndexes[i]] = append(found.Answers[outcomeIndexes[i]], payment.Answers...)
+	peerAnswers = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Faults: map[int]string{}, IsIncomplete: len(unreachable) > 0}
+	for _, response := range responses {
+		for i, payment := range response.Found[:min(len(response.Found), len(outcomeIndexes))] {
+			peerAnswers.Answers[outcomeIndexes[i]] = append(peerAnswers.Answers[outcomeIndexes[i]], payment.Answers...)
 			if payment.Error != "" {
-				found.Faults[outcomeIndexes[i]] = payment.Error
+				peerAnswers.Faults[outcomeIndexes[i]] = payment.Error
 			}
 		}
 	}
-	return found, unreachable, err
+	return peerAnswers, unreachable, err
 }
 
-// findPaymentsOneByOne does the work of FindPayments for a node of the previous release, which lacks this
+// findPaymentsOneByOne emulates FindPayments for a node of the previous release, which lacks that
 // method.
-func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, in *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
-	out := &apiv1.FindPaymentsResponse{Found: make([]*apiv1.FoundPayments, len(in.TransactionIds))}
+func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
+	response := &apiv1.FindPaymentsResponse{Found: make([]*apiv1.FoundPayments, len(request.TransactionIds))}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
-	for i, transaction := range in.TransactionIds {
+	for i, transactionID := range request.TransactionIds {
 		group.Go(func() error {
-			page, err := c.ListDecisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transaction, ThisNode: true, Institution: in.Institution})
-			if out.Found[i] = (&apiv1.FoundPayments{Answers: page.GetDecisions()}); page.GetNext() != "" {
-				out.Found[i].Error = fmt.Sprintf("transaction_id: too many answers are about %q; is it the payment's own number? Name the decision instead", transaction)
+			page, err := c.ListDecisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, ThisNode: true, Institution: request.Institution})
+			if response.Found[i] = (&apiv1.FoundPayments{Answers: page.GetDecisions()}); page.GetNext() != "" {
+				response.Found[i].Error = fmt.Sprintf("transaction_id: too many answers are about %q; give the decision_id of the answer instead", transactionID)
 			}
 			return err
 		})
 	}
-	return out, group.Wait()
+	return response, group.Wait()
 }
 
-// reportToSiblings reports the outcomes to the other nodes, and adds their results.
+// reportToSiblings forwards the outcomes to the institution's other nodes, and adds their replies
+// to results.
 func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, recorded []decisions.NotedWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
 	var forwarded []*apiv1.PaymentOutcome
 	var outcomeIndexes []int // index of the result for each forwarded outcome
@@ -191,15 +193,15 @@ func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode
 	}
 	for len(siblings) > 0 && len(forwarded) > 0 {
 		batchSize := min(len(forwarded), maxOutcomes)
-		in := &apiv1.ReportOutcomesRequest{Outcomes: forwarded[:batchSize], ThisNode: true, Institution: institution}
-		answers, failedNodes, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ReportOutcomesResponse, error) {
-			return c.ReportOutcomes(ctx, in)
+		request := &apiv1.ReportOutcomesRequest{Outcomes: forwarded[:batchSize], ThisNode: true, Institution: institution}
+		responses, failedNodes, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ReportOutcomesResponse, error) {
+			return c.ReportOutcomes(ctx, request)
 		})
 		if err != nil {
 			return err
 		}
-		for _, answer := range answers {
-			for i, r := range answer.Results[:min(len(answer.Results), batchSize)] {
+		for _, response := range responses {
+			for i, r := range response.Results[:min(len(response.Results), batchSize)] {
 				results[outcomeIndexes[i]].Decisions += r.Decisions
 				results[outcomeIndexes[i]].Error = cmp.Or(results[outcomeIndexes[i]].Error, r.Error)
 			}
@@ -207,13 +209,12 @@ func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode
 		unreachable = append(unreachable, failedNodes...)
 		forwarded, outcomeIndexes = forwarded[batchSize:], outcomeIndexes[batchSize:]
 	}
-	s.nameUnreachable(outcomes, unreachable, results)
+	s.addUnreachableErrors(outcomes, unreachable, results)
 	return nil
 }
 
-// nameUnreachable adds an error with the names of the unreachable nodes to each result, unless no
-// other node can have an answer to the payment.
-func (s *Service) nameUnreachable(outcomes []*apiv1.PaymentOutcome, unreachable []string, results []*apiv1.PaymentOutcomeResult) {
+// addUnreachableErrors adds an error to each result that an unreachable node might have affected.
+func (s *Service) addUnreachableErrors(outcomes []*apiv1.PaymentOutcome, unreachable []string, results []*apiv1.PaymentOutcomeResult) {
 	if len(unreachable) == 0 {
 		return
 	}
@@ -223,18 +224,18 @@ func (s *Service) nameUnreachable(outcomes []*apiv1.PaymentOutcome, unreachable 
 		if id, err := decisions.ParseID(outcomes[i].DecisionId); err == nil && (result.Decisions > 0 || id.Node() == decisions.PartOf(s.ID)) {
 			continue // no other node has this answer
 		}
-		recorded := ""
+		prefix := ""
 		if result.Decisions > 0 {
-			recorded = fmt.Sprintf("recorded for %d answers of this node; ", result.Decisions)
+			prefix = fmt.Sprintf("recorded for %d answers of this node; ", result.Decisions)
 		}
-		result.Error = cmp.Or(result.Error, recorded+names+" cannot be reached now and may have another answer about this payment; report the outcome again later")
+		result.Error = cmp.Or(result.Error, prefix+names+" cannot be reached now and may have another answer about this payment; report the outcome again later")
 	}
 }
 
-// FindPayments returns this node's answers about payments with the given transaction ids. Only other nodes
-// of the institution call it.
+// FindPayments returns this node's answers for the given transaction ids. Only other nodes of the
+// institution call it.
 func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
-	asker, err := s.Asker(ctx, req.Institution, true)
+	caller, err := s.Asker(ctx, req.Institution, true)
 	if err != nil {
 		return nil, err
 	}
@@ -247,7 +248,7 @@ func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsReque
 	if s.Archive == nil {
 		return nil, ErrDecisionsOff
 	}
-	found, err := s.Archive.FindPayments(ctx, req.TransactionIds, asker.Institution)
+	found, err := s.Archive.FindPayments(ctx, req.TransactionIds, caller.Institution)
 	if err != nil {
 		return nil, LookupError(err)
 	}

@@ -23,31 +23,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ErrDecisionsOff is the error of a node that keeps no decisions.
+// ErrDecisionsOff is returned if this node is configured not to store decisions, the records of its
+// answers to checks.
 var ErrDecisionsOff = status.Error(codes.FailedPrecondition, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
 
-// Asker is the caller of a method about decisions.
+// Asker describes the caller of a Service method.
 type Asker struct {
 	Institution  string // the caller sees only decisions of this institution
 	OnlyThisNode bool   // do not ask other nodes
 	IsNode       bool   // the caller is a node of the same institution
 }
 
-// Asker returns the caller of a method. Only another node may set institution to the name of
-// another institution.
+// Asker identifies the caller. Only a node may pass an institution other than its own.
 func (s *Service) Asker(ctx context.Context, institution string, thisNode bool) (Asker, error) {
-	asker := s.Caller(ctx)
-	if asker.Role == identity.RoleNode {
-		return Asker{cmp.Or(institution, asker.Institution), true, true}, nil
+	caller := s.Caller(ctx)
+	if caller.Role == identity.RoleNode {
+		return Asker{cmp.Or(institution, caller.Institution), true, true}, nil
 	}
-	if institution != "" && institution != asker.Institution {
-		return Asker{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", asker.Institution)
+	if institution != "" && institution != caller.Institution {
+		return Asker{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", caller.Institution)
 	}
-	return Asker{asker.Institution, thisNode, false}, nil
+	return Asker{caller.Institution, thisNode, false}, nil
 }
 
 func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest) (*apiv1.Decision, error) {
-	asker, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +57,13 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	}
 	localErr := ErrDecisionsOff
 	if s.Archive != nil {
-		d, err := s.Archive.Get(ctx, id, asker.Institution)
+		d, err := s.Archive.Get(ctx, id, caller.Institution)
 		if localErr = LookupError(err); status.Code(localErr) != codes.NotFound {
 			wire.AddChinese(d.GetAnswer())
 			return d, localErr
 		}
 	}
-	if asker.OnlyThisNode || id.Node() == decisions.PartOf(s.ID) {
+	if caller.OnlyThisNode || id.Node() == decisions.PartOf(s.ID) {
 		return nil, localErr
 	}
 	siblings, err := s.Siblings()
@@ -73,18 +73,18 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	if i := slices.IndexFunc(siblings, func(n *risk.PutNode) bool { return decisions.PartOf(n.Node) == id.Node() }); i >= 0 {
 		siblings = siblings[i : i+1]
 	}
-	var notFound atomic.Pointer[error] // from another node that lacks the decision
-	answers, unreachable, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.Decision, error) {
-		d, err := c.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id.String(), ThisNode: true, Institution: asker.Institution})
+	var notFound atomic.Pointer[error] // a NotFound error from another node
+	responses, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.Decision, error) {
+		d, err := c.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: id.String(), ThisNode: true, Institution: caller.Institution})
 		if status.Code(err) == codes.NotFound {
 			notFound.Store(&err)
 		}
 		return d, err
 	})
 	switch {
-	case len(answers) > 0:
-		wire.AddChinese(answers[0].Answer) // nodes of an older version do not send these texts
-		return answers[0], nil
+	case len(responses) > 0:
+		wire.AddChinese(responses[0].Answer) // older nodes do not send the Chinese texts
+		return responses[0], nil
 	case len(unreachable) > 0:
 		return nil, status.Errorf(codes.Unavailable, "this answer may be at %s, which cannot be reached now; ask again later", strings.Join(unreachable, ", "))
 	}
@@ -106,7 +106,7 @@ func LookupError(err error) error {
 }
 
 func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	asker, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	if err := s.tokenizeSubject(ctx, req); err != nil {
 		return nil, err
 	}
-	filter, err := decisions.ParseFilter(req, asker.Institution)
+	filter, err := decisions.ParseFilter(req, caller.Institution)
 	if err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
@@ -126,42 +126,42 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 		}
 		pages = append(pages, page)
 	}
-	if !asker.OnlyThisNode {
+	if !caller.OnlyThisNode {
 		siblings, err := s.Siblings()
 		if err != nil {
 			return nil, err
 		}
-		req.ThisNode, req.Institution = true, asker.Institution
-		more, unreachable, err := askNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
+		req.ThisNode, req.Institution = true, caller.Institution
+		siblingPages, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
 			return c.ListDecisions(ctx, req)
 		})
 		if err != nil {
 			return nil, err
 		}
-		if pages = append(pages, more...); len(unreachable) > 0 {
+		if pages = append(pages, siblingPages...); len(unreachable) > 0 {
 			pages = append(pages, &apiv1.ListDecisionsResponse{Unreachable: unreachable})
 		}
 	}
 	if len(pages) == 0 {
 		return nil, ErrDecisionsOff
 	}
-	all := decisions.MergePages(pages, decisions.Limit(req))
-	for _, d := range all.Decisions {
+	merged := decisions.MergePages(pages, decisions.Limit(req))
+	for _, d := range merged.Decisions {
 		wire.AddChinese(d.Answer)
 	}
-	return all, nil
+	return merged, nil
 }
 
-// tokenizeSubject replaces the identifier in a request by tokens, because the identifier must not
-// leave this node.
+// tokenizeSubject replaces the request's identifier with its keyed hashes (tokens), because the
+// identifier must not leave this node.
 func (s *Service) tokenizeSubject(ctx context.Context, req *apiv1.ListDecisionsRequest) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
-	return s.replaceByTokens(ctx, req.Subject)
+	return s.replaceWithTokens(ctx, req.Subject)
 }
 
-func (s *Service) replaceByTokens(ctx context.Context, subject *apiv1.Subject) error {
+func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject) error {
 	if subject.GetValue() == "" {
 		return nil
 	}
@@ -189,12 +189,12 @@ func (s *Service) replaceByTokens(ctx context.Context, subject *apiv1.Subject) e
 // SiblingTimeout is how long a call waits for the institution's other nodes.
 const SiblingTimeout = 2 * time.Second
 
-// askNodes calls other nodes at the same time. It returns their answers, and the names of the nodes
-// that cannot be reached. It ignores nodes without a result, because a node may be of an older
-// release, keep no decisions, or lack the wanted decision.
-func askNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (answers []Out, unreachable []string, err error) {
+// callNodes calls other nodes concurrently. It returns their responses and the names of the
+// unreachable nodes. It skips nodes that run an older release, store no decisions, or lack the
+// requested decision.
+func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
 	timeout := SiblingTimeout
-	if deadline, ok := ctx.Deadline(); ok { // leave time to return the answers that came
+	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results
 		timeout = min(timeout, time.Until(deadline)*3/4)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -203,7 +203,7 @@ func askNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode
 	for i, callErr := range errs {
 		switch status.Code(callErr) {
 		case codes.OK:
-			answers = append(answers, results[i])
+			responses = append(responses, results[i])
 		case codes.NotFound, codes.Unimplemented, codes.FailedPrecondition:
 		case codes.InvalidArgument, codes.PermissionDenied:
 			err = cmp.Or(err, callErr)
@@ -211,5 +211,5 @@ func askNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode
 			unreachable = append(unreachable, siblings[i].Name)
 		}
 	}
-	return answers, unreachable, err
+	return responses, unreachable, err
 }

@@ -18,8 +18,8 @@ import (
 
 type callerKey struct{}
 
-// callFrom returns the context of a call from an institution.
-func callFrom(t *testing.T, institution, role string) context.Context {
+// callerContext returns the context of a call from an institution.
+func callerContext(t *testing.T, institution, role string) context.Context {
 	return context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: institution, Role: role})
 }
 
@@ -28,8 +28,8 @@ func newEnv() *env.Env {
 	return &env.Env{Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) }}
 }
 
-// newServiceWithAnswers stores an answer for each institution: its advice is allow, and it is about payment
-// T-1. It returns the ids of the answers.
+// newServiceWithAnswers returns a service that has stored one allow answer for payment T-1 per
+// institution. It also returns the answers' ids by institution.
 func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Service, ids map[string]string) {
 	t.Helper()
 	logs, err := decisions.Open(t.TempDir(), decisions.Options{Keep: time.Hour, Bytes: 1 << 26, Now: time.Now})
@@ -48,7 +48,7 @@ func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Servi
 			Answer: &apiv1.CheckResponse{Advice: "allow", DecisionId: id.String(), Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: "Ask."}}}}}
 		record, err := d.MarshalVT()
 		if err != nil || !logs.Allowed.Append(now, [2]uint64{id.Key(), decisions.TransactionKey("T-1")}, append([]byte{'d'}, record...)) {
-			t.Fatal("the decision is not kept", err)
+			t.Fatal("the decision was not stored", err)
 		}
 		ids[institution] = id.String()
 	}
@@ -56,70 +56,70 @@ func newServiceWithAnswers(t *testing.T, institutions ...string) (service *Servi
 	return &Service{Env: newEnv(), Archive: archive}, ids
 }
 
-// A node can serve several institutions. Each must see only its own decisions (records of answers to
-// checks), even if another node asks on its behalf.
+// A node can serve several institutions. Each must see only its own stored answers, even if another
+// node asks on its behalf.
 func TestInstitutionSeesOnlyItsOwnDecisions(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme", "guest")
 	for name, c := range map[string]struct {
-		caller                  context.Context
-		institution, want, code string
+		caller                                 context.Context
+		institution, wantInstitution, wantCode string
 	}{
-		"the node's own institution":                         {callFrom(t, "acme", identity.RoleMember), "", "acme", ""},
-		"an operator":                                        {callFrom(t, "acme", identity.RoleOperator), "", "acme", ""},
-		"an institution that the node serves":                {callFrom(t, "guest", identity.RoleMember), "", "guest", ""},
-		"another node for itself":                            {callFrom(t, "acme", identity.RoleNode), "", "acme", ""},
-		"another node for a served institution":              {callFrom(t, "acme", identity.RoleNode), "guest", "guest", ""},
-		"a served institution in the name of another one":    {callFrom(t, "guest", identity.RoleMember), "acme", "", "PermissionDenied"},
-		"the node's institution in the name of a served one": {callFrom(t, "acme", identity.RoleMember), "guest", "", "PermissionDenied"},
+		"the node's own institution":            {callerContext(t, "acme", identity.RoleMember), "", "acme", ""},
+		"an operator":                           {callerContext(t, "acme", identity.RoleOperator), "", "acme", ""},
+		"an institution that the node serves":   {callerContext(t, "guest", identity.RoleMember), "", "guest", ""},
+		"another node for itself":               {callerContext(t, "acme", identity.RoleNode), "", "acme", ""},
+		"another node for a served institution": {callerContext(t, "acme", identity.RoleNode), "guest", "guest", ""},
+		"a guest asks for the host's decisions": {callerContext(t, "guest", identity.RoleMember), "acme", "", "PermissionDenied"},
+		"the host asks for a guest's decisions": {callerContext(t, "acme", identity.RoleMember), "guest", "", "PermissionDenied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			page, err := s.ListDecisions(c.caller, &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true, Institution: c.institution})
-			if c.code != "" {
-				if status.Code(err).String() != c.code {
-					t.Errorf("the list: %v", err)
+			if c.wantCode != "" {
+				if status.Code(err).String() != c.wantCode {
+					t.Errorf("ListDecisions: %v", err)
 				}
 				return
 			}
-			if err != nil || len(page.Decisions) != 1 || page.Decisions[0].Institution != c.want {
+			if err != nil || len(page.Decisions) != 1 || page.Decisions[0].Institution != c.wantInstitution {
 				t.Fatalf("%v, %v", page, err)
 			}
 			for institution, id := range ids {
 				d, err := s.GetDecision(c.caller, &apiv1.GetDecisionRequest{Id: id, ThisNode: true, Institution: c.institution})
-				if found := err == nil; found != (institution == c.want) || err != nil && status.Code(err) != codes.NotFound {
+				if found := err == nil; found != (institution == c.wantInstitution) || err != nil && status.Code(err) != codes.NotFound {
 					t.Errorf("the decision of %s: %v, %v", institution, d, err)
 				}
 			}
 			out, err := s.ReportOutcomes(c.caller, &apiv1.ReportOutcomesRequest{ThisNode: true, Institution: c.institution,
-				Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {DecisionId: ids[c.want], Result: "approved"}}})
+				Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {DecisionId: ids[c.wantInstitution], Result: "approved"}}})
 			if err != nil || out.Results[0].Decisions != 1 || out.Results[1].Decisions != 1 {
-				t.Errorf("the outcomes: %v, %v", out, err)
+				t.Errorf("ReportOutcomes: %v, %v", out, err)
 			}
 		})
 	}
 }
 
-// Answers are stored without the texts that follow from their other fields.
+// Answers are stored without their derived Chinese texts, so a lookup must add those back.
 func TestAStoredAnswerIsReturnedWithItsChineseTexts(t *testing.T) {
 	s, ids := newServiceWithAnswers(t, "acme")
-	page, err := s.ListDecisions(callFrom(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true})
+	page, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{TransactionId: "T-1", ThisNode: true})
 	if err != nil || len(page.Decisions) != 1 || page.Decisions[0].Answer.Reasons[0].Exit.HowZh == "" {
-		t.Errorf("the list: %v, %v", page, err)
+		t.Errorf("ListDecisions: %v, %v", page, err)
 	}
-	d, err := s.GetDecision(callFrom(t, "acme", identity.RoleMember), &apiv1.GetDecisionRequest{Id: ids["acme"], ThisNode: true})
+	d, err := s.GetDecision(callerContext(t, "acme", identity.RoleMember), &apiv1.GetDecisionRequest{Id: ids["acme"], ThisNode: true})
 	if err != nil || d.Answer.Reasons[0].Exit.HowZh == "" {
-		t.Errorf("one answer: %v, %v", d, err)
+		t.Errorf("GetDecision: %v, %v", d, err)
 	}
 }
 
-// Earlier releases kept a placeholder such as "null" as the transaction id, so many payments have
-// the same transaction id. An outcome with a placeholder must not match them.
+// Earlier releases stored placeholders such as "null" as transaction ids, so many payments share
+// them. An outcome with a placeholder must not match those payments.
 func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 	s, _ := newServiceWithAnswers(t, "acme")
 	var outcomes []*apiv1.PaymentOutcome
-	for _, number := range []string{"null", "0", "000000000000", "T-1"} {
-		outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: number, Result: "confirmed_fraud"})
+	for _, transactionID := range []string{"null", "0", "000000000000", "T-1"} {
+		outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: transactionID, Result: "confirmed_fraud"})
 	}
-	out, err := s.ReportOutcomes(callFrom(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: outcomes})
+	out, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: outcomes})
 	if err != nil || out.Results[3].Decisions != 1 {
 		t.Fatal(out, err)
 	}
@@ -132,11 +132,11 @@ func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 
 func TestErrorOfNodeWithoutDecisionsNamesTheSetting(t *testing.T) {
 	s := &Service{Env: newEnv()}
-	_, err := s.ListDecisions(callFrom(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{ThisNode: true})
+	_, err := s.ListDecisions(callerContext(t, "acme", identity.RoleMember), &apiv1.ListDecisionsRequest{ThisNode: true})
 	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "set decisions.keep") {
 		t.Error(err)
 	}
-	out, err := s.ReportOutcomes(callFrom(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
+	out, err := s.ReportOutcomes(callerContext(t, "acme", identity.RoleMember), &apiv1.ReportOutcomesRequest{ThisNode: true, Outcomes: []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}}})
 	if err != nil || !strings.Contains(out.Results[0].Error, "set decisions.keep") {
 		t.Error(out, err)
 	}

@@ -8,14 +8,13 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Advised calls visit for each answer that was stricter than allow and went to the given
-// institution, the newest first. It reads answers with from <= time < to, in Unix milliseconds, and
-// stops if visit returns false. The decisions that it passes to visit do not say how the payments
-// ended.
+// Advised calls visit, newest first, for each answer to institution whose advice was stricter than
+// allow. It covers the interval [from, to) in Unix milliseconds, and stops when visit returns
+// false. The decisions' Outcomes are not filled in.
 func (a *Archive) Advised(ctx context.Context, institution string, from, to int64, visit func(*apiv1.Decision) bool) error {
-	name := []byte(institution)
+	institutionBytes := []byte(institution)
 	return a.logs.Advised.Scan(ctx, from, to, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-		if !bytes.Contains(record, name) {
+		if !bytes.Contains(record, institutionBytes) {
 			return true
 		}
 		d := a.decodeDecision(record)

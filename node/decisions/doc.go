@@ -1,25 +1,28 @@
-// Package decisions stores the answers of a node. So an institution can look up an answer later,
-// report how the payment ended, and try new rules on the stored answers.
+// Package decisions stores a node's answers to payment checks. A stored answer with its inputs is
+// called a decision. An institution can look up decisions, report how the payments ended, and try
+// new rules on them.
 //
-// There are four logs on disk. Each has its own disk space, so that answers of allow never displace
-// other records. Package recordlog has the format of the files:
+// There are four logs on disk, in the format of package recordlog. Each log has a separate disk
+// quota, so the many allow answers never displace other records:
 //
-//	allowed   answers of allow
-//	advised   all other answers
-//	outcomes  how payments ended
-//	questions the hub's questions about answers, and the replies
+//	allowed    answers with the advice allow
+//	advised    all other answers
+//	outcomes   how payments ended
+//	questions  the hub's questions about answers, and the replies
 //
-// If answers could not be stored, the first two logs have records with their number (gaps). A
-// record is one byte for its kind, followed by its data.
+// A record is one byte for its kind, followed by its data. The first two logs also contain gap
+// records, which count the answers that could not be stored.
 //
-//   - id.go: the id of an answer
-//   - record.go: the records and the keys by which they are found
-//   - recorder.go: records the answers of checks, without waiting for the disk
-//   - lookup.go, filter.go: find decisions by id, transaction, outcome or time
-//   - outcomes.go: records how payments ended
-//   - walk.go: reads all decisions between two times, for trials of rules
-//   - refused.go: reads refusals, to count how they ended
-//   - advised.go: reads answers above allow, for payments that may go on after a change of rules
-//   - questions.go: records the hub's questions
-//   - merge.go: merges the pages of several nodes
+// The files are:
+//
+//	id.go                 the id of an answer
+//	record.go             the records and their lookup keys
+//	recorder.go           records answers without waiting for the disk
+//	lookup.go, filter.go  find decisions by id, transaction, outcome or time
+//	outcomes.go           records how payments ended
+//	walk.go               reads all decisions in a time range, to try out rules
+//	refused.go            reads refusals, to count how they ended
+//	advised.go            reads answers stricter than allow, to re-check them after a rule change
+//	questions.go          records the hub's questions
+//	merge.go              merges the result pages of several nodes
 package decisions

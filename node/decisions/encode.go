@@ -10,17 +10,17 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// encoder writes an apiv1.Decision in the protobuf format, without the generated code, because that
-// would take longer than the check itself. The numbers of the fields come from decisions.proto,
-// check.proto and common.proto.
+// encoder writes an apiv1.Decision in the protobuf wire format. It is hand-written because the
+// generated code would take longer than the check itself. The field numbers come from
+// decisions.proto, check.proto and common.proto.
 type encoder struct{ data []byte }
 
-// maxTextBytes is the maximum length of a text from a caller, in bytes. Longer texts are cut,
+// maxTextBytes is the maximum stored length of a caller's string. Longer strings are truncated,
 // because payments are stored for months.
 const maxTextBytes = risk.MaxNameBytes
 
-// beginMessage starts a nested message and returns its position. It leaves three bytes for the
-// length, which is known only at the end. So a message can have up to 2 MiB.
+// beginMessage starts a nested message and returns its position. It reserves three bytes for
+// endMessage to fill in the length, which limits a message to 2 MiB.
 func (e *encoder) beginMessage(field protowire.Number) (start int) {
 	e.data = protowire.AppendTag(e.data, field, protowire.BytesType)
 	e.data = append(e.data, 0x80, 0x80, 0)
@@ -70,8 +70,8 @@ func (e *encoder) writeNumbers(field protowire.Number, list []int64) {
 	e.endMessage(start)
 }
 
-// writeDecision writes a decision without the fields id, at_ms and node, because they can be
-// calculated from the decision id in the answer.
+// writeDecision writes a decision. It omits the fields id, at_ms and node, which a reader can
+// derive.
 func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse) {
 	e.writeText(3, caller.Institution)
 	e.writeText(4, caller.Name)
@@ -151,36 +151,36 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
 }
 
-// writeFacts writes the facts that rules have read about the subjects with a role or kind. It writes
-// nothing if these subjects have neither listings nor counted payments.
-func (e *encoder) writeFacts(subjects string, f *rules.About) {
-	if !f.Listed && f.Moves == (rules.Moves{}) {
+// writeFacts writes the facts that rules saw for one role or kind, given by name. It writes nothing
+// if there are neither listings nor counted payments.
+func (e *encoder) writeFacts(name string, facts *rules.About) {
+	if !facts.Listed && facts.Moves == (rules.Moves{}) {
 		return
 	}
 	start := e.beginMessage(9)
-	e.writeText(1, subjects)
-	e.writeFlag(2, f.Listed)
-	e.writeFlag(3, f.Suspect)
-	e.writeFlag(4, f.Victim)
-	e.writeFlag(5, f.Black)
-	e.writeFlag(6, f.Hint)
-	e.writeFlag(7, f.Watch)
-	e.writeNumber(8, uint64(f.Level))
-	if f.Advice != 0 {
-		e.writeText(9, f.Advice.String())
+	e.writeText(1, name)
+	e.writeFlag(2, facts.Listed)
+	e.writeFlag(3, facts.Suspect)
+	e.writeFlag(4, facts.Victim)
+	e.writeFlag(5, facts.Black)
+	e.writeFlag(6, facts.Hint)
+	e.writeFlag(7, facts.Watch)
+	e.writeNumber(8, uint64(facts.Level))
+	if facts.Advice != 0 {
+		e.writeText(9, facts.Advice.String())
 	}
-	for _, code := range f.Codes {
+	for _, code := range facts.Codes {
 		e.writeNumber(10, uint64(code))
 	}
-	e.writeNumber(11, uint64(f.Reporters))
-	e.writeFlag(12, f.Own)
-	e.writeNumber(13, uint64(f.Confidence))
-	e.writeNumber(14, uint64(f.Origins))
-	e.writeFlag(15, f.Authority)
-	if f.AtMost != 0 {
-		e.writeText(16, f.AtMost.String())
+	e.writeNumber(11, uint64(facts.Reporters))
+	e.writeFlag(12, facts.Own)
+	e.writeNumber(13, uint64(facts.Confidence))
+	e.writeNumber(14, uint64(facts.Origins))
+	e.writeFlag(15, facts.Authority)
+	if facts.AtMost != 0 {
+		e.writeText(16, facts.AtMost.String())
 	}
-	counters := &f.Moves
+	counters := &facts.Moves
 	e.writeNumbers(17, counters.Count[:])
 	e.writeNumbers(18, counters.Amount[:])
 	e.writeNumbers(19, counters.Parties[:])

@@ -15,7 +15,7 @@ import (
 // MostListed is the maximum number of decisions on a page.
 const MostListed = 100
 
-// Limit returns the maximum number of decisions on a page of the answer to a request.
+// Limit returns the page size for a request.
 func Limit(req *apiv1.ListDecisionsRequest) int {
 	if req.Limit == 0 {
 		return MostListed
@@ -23,28 +23,28 @@ func Limit(req *apiv1.ListDecisionsRequest) int {
 	return int(min(req.Limit, MostListed))
 }
 
-// Filter is a parsed request for decisions. The answer has pages, on which decisions are sorted by
-// their ids, the newest first. The cursor of the next page is an id, and the next page has only lower
-// ids.
+// Filter is a parsed request for decisions, the stored answers to checks. Results are paged in
+// descending order of id, which is newest first. A page's cursor is an id, and the next page
+// contains only lower ids.
 type Filter struct {
 	req           *apiv1.ListDecisionsRequest
 	institution   string
-	transaction   string // transaction id, truncated like the stored ids
+	transactionID string // transaction id, truncated like the stored ids
 	from, to      int64  // Unix ms: from <= time < to
 	after         string // only ids below this one; empty for all
 	advice        risk.Advice
 	limit         int
-	requiredTexts [][]byte // texts that each matching record contains
-	tokens        [][]byte // hashes of the subject; a record must have one
+	requiredTexts [][]byte // substrings that every matching record contains
+	tokens        [][]byte // hashes of the subject; a record must contain one
 }
 
 // noOutcome is the filter's value for payments without a reported outcome.
 const noOutcome = "none"
 
-// ParseFilter parses a request for decisions of an institution. A subject in the request must have
-// tokens.
+// ParseFilter parses a request for an institution's decisions. A subject in the request must be
+// given as tokens (keyed hashes).
 func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, error) {
-	f := &Filter{req: req, transaction: truncate(req.TransactionId), institution: institution, from: req.FromMs, to: cmp.Or(req.ToMs, math.MaxInt64), after: req.After, limit: Limit(req)}
+	f := &Filter{req: req, transactionID: truncate(req.TransactionId), institution: institution, from: req.FromMs, to: cmp.Or(req.ToMs, math.MaxInt64), after: req.After, limit: Limit(req)}
 	if err := f.parseAdviceAndOutcome(); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 	if f.from >= f.to && f.after == "" {
 		return nil, bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: must be later than from_ms")
 	}
-	for _, text := range []string{institution, f.transaction, req.Rule, req.Listing} {
+	for _, text := range []string{institution, f.transactionID, req.Rule, req.Listing} {
 		if text != "" {
 			f.requiredTexts = append(f.requiredTexts, []byte(text))
 		}
@@ -112,11 +112,11 @@ func validateSubject(subject *apiv1.Subject) error {
 	return nil
 }
 
-// includesAllowed reports whether answers of allow can match.
+// includesAllowed reports whether answers with the advice allow can match.
 func (f *Filter) includesAllowed() bool { return f.advice <= risk.Allow }
 
-// mayMatch returns false if a record cannot match, because it lacks a text of the filter or has none
-// of the filter's tokens. This is ten times as fast as decoding the record.
+// mayMatch is a prefilter on the encoded record, ten times as fast as decoding it. It returns false
+// if the record lacks a required substring or contains none of the tokens.
 func (f *Filter) mayMatch(record []byte) bool {
 	for _, text := range f.requiredTexts {
 		if !bytes.Contains(record, text) {
@@ -129,7 +129,7 @@ func (f *Filter) mayMatch(record []byte) bool {
 // matches reports whether a decision matches the filter. It ignores the filter's outcome.
 func (f *Filter) matches(d *apiv1.Decision) bool {
 	return d.Institution == f.institution && f.from <= d.AtMs && d.AtMs < f.to && (f.after == "" || d.Id < f.after) &&
-		(f.transaction == "" || d.Payment.GetTransactionId() == f.transaction) &&
+		(f.transactionID == "" || d.Payment.GetTransactionId() == f.transactionID) &&
 		(f.req.Phase == "" || d.Payment.GetPhase() == f.req.Phase) &&
 		f.matchesAdvice(d.Answer) && f.matchesReason(d.Answer) && f.matchesSubject(d.Subjects)
 }
@@ -143,8 +143,8 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 	return err == nil && max(advice, settlement) >= f.advice
 }
 
-// matchesReason reports whether any reason names the filter's rule, and any reason names the filter's
-// listing. A reason can be about several listings, which are then in its field Matched.
+// matchesReason reports whether the answer's reasons include the filter's rule and the filter's
+// listing. A reason that covers several listings has them in its Matched field.
 func (f *Filter) matchesReason(answer *apiv1.CheckResponse) bool {
 	hasReason := func(matches func(*apiv1.Reason) bool) bool { return slices.ContainsFunc(answer.GetReasons(), matches) }
 	return (f.req.Rule == "" || hasReason(func(r *apiv1.Reason) bool { return r.Rule == f.req.Rule })) &&

@@ -8,22 +8,22 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// A gap is a record in a log that says how many answers the log lacks in a period.
+// A gap is a log record that counts the answers that could not be stored during a period.
 
-// gapInterval is the usual length of this period.
+// gapInterval is the usual length of a gap's period.
 const gapInterval = 10 * time.Second
 
 // gapRecorder writes the gaps of one log.
 type gapRecorder struct {
 	log         *recordlog.Log
-	from        int64  // Unix ms; begin of the next gap
-	unrecorded  uint64 // number of missing answers that no gap has counted yet
-	countedLost uint64 // number of lost records when record was last called
+	from        int64  // start of the next gap, in Unix ms
+	unrecorded  uint64 // missing answers not yet covered by a gap
+	countedLost uint64 // the log's Lost count at the last call of record
 }
 
-// record writes a gap that ends at a time, if answers are missing. leftOut is the number of answers
-// that the node did not even try to write since the last call. If there is no disk space for the gap,
-// a later call writes it.
+// record writes a gap that ends at the time to, if any answers are missing. leftOut is the number
+// of answers that were deliberately skipped since the last call. If the gap cannot be written, a
+// later call retries.
 func (r *gapRecorder) record(to int64, leftOut uint64) {
 	lost := r.log.Stats().Lost
 	r.unrecorded += leftOut + lost - r.countedLost
@@ -31,7 +31,7 @@ func (r *gapRecorder) record(to int64, leftOut uint64) {
 		written := r.log.Append(to, [2]uint64{gapKey}, Gap{r.from, to, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
-			r.countedLost++ // the lost record is the gap, and not an answer
+			r.countedLost++ // the lost record was the gap, not an answer
 			return
 		}
 		r.unrecorded = 0
@@ -39,8 +39,8 @@ func (r *gapRecorder) record(to int64, leftOut uint64) {
 	r.from = to
 }
 
-// NoteGaps writes gaps until the context ends. Answers of allow are left out if there are too many
-// checks. Other answers are missing only if the disk is full or too slow.
+// NoteGaps periodically writes gaps until ctx is done. Allow answers are skipped under high load.
+// Other answers are lost only if the disk is full or too slow.
 func (r *Recorder) NoteGaps(ctx context.Context, now func() time.Time) error {
 	if r.logs == nil {
 		return nil
@@ -62,8 +62,7 @@ func (r *Recorder) NoteGaps(ctx context.Context, now func() time.Time) error {
 	return nil
 }
 
-// gapReader reads the gaps of several logs since a time. It keeps the gaps in memory, so it reads
-// each log only once.
+// gapReader reads the gaps since a given time. It caches them, so each log is read only once.
 type gapReader struct {
 	since int64
 	byLog map[*recordlog.Log][]Gap
@@ -71,12 +70,11 @@ type gapReader struct {
 
 func newGapReader(since int64) gapReader { return gapReader{since, map[*recordlog.Log][]Gap{}} }
 
-// countMissing returns the number of answers that a log lacks between two times. If only a part of a
-// gap lies between these times, countMissing still counts all answers of the gap. from must not be
-// before r.since.
+// countMissing returns the number of answers missing from a log in the interval [from, to). A gap
+// that only partly overlaps the interval counts in full. from must not be before r.since.
 func (r gapReader) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (count uint64, err error) {
-	gaps, isKnown := r.byLog[log]
-	if !isKnown {
+	gaps, isCached := r.byLog[log]
+	if !isCached {
 		err = log.FindBetween(ctx, gapKey, r.since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
 			if gap, isGap, err := ReadGap(record); isGap && err == nil {
 				gaps = append(gaps, gap)

@@ -8,12 +8,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ID identifies an answer. It has the time in Unix milliseconds (6 bytes), the first bytes of the
-// node's id (4), and a number (6) that starts at random in each process. The ids of one node
-// increase with time.
+// ID identifies the answer to a check. It consists of the time in Unix milliseconds (6 bytes), a
+// prefix of the node's id (4 bytes), and a counter (6 bytes). The counter starts at a random value
+// in each process. The ids of one node increase over time.
 type ID [16]byte
 
-// NodePart is the part of a node's id that an ID contains.
+// NodePart is the prefix of a node's id that an ID contains.
 type NodePart [4]byte
 
 // PartOf returns the NodePart of a node.
@@ -27,7 +27,7 @@ func (id ID) Time() int64 {
 	return int64(binary.BigEndian.Uint16(id[:2]))<<32 | int64(binary.BigEndian.Uint32(id[2:6]))
 }
 
-// Node returns the part of the node's id.
+// Node returns the id prefix of the node that answered.
 func (id ID) Node() NodePart { return NodePart(id[6:10]) }
 
 // ParseID parses 32 hex digits.

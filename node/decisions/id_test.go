@@ -21,10 +21,10 @@ func TestIDContainsNodeAndTime(t *testing.T) {
 	}
 }
 
-func TestGapIsSameAfterEncodingAndReading(t *testing.T) {
+func TestGapRoundTrip(t *testing.T) {
 	want := Gap{From: 1_790_000_000_000, To: 1_790_000_010_000, Count: 123_456}
 	if got, isGap, err := ReadGap(want.append(nil)); got != want || !isGap || err != nil {
-		t.Errorf("%+v, %v, %v", got, isGap, err)
+		t.Errorf("ReadGap = %+v, %v, %v; want the encoded gap", got, isGap, err)
 	}
 	if _, isGap, err := ReadGap(want.append(nil)[:5]); !isGap || err == nil {
 		t.Error("an incomplete gap was accepted")

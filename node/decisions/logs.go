@@ -14,33 +14,33 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Options has the limits for the stored data.
+// Options configures the logs.
 type Options struct {
 	Logger *slog.Logger
-	Keep   time.Duration // time for which records are stored
-	// KeepAllowed is the time for which answers of allow are stored. Zero means Keep.
+	Keep   time.Duration // retention period
+	// KeepAllowed is the retention period of answers with the advice allow. Zero means Keep.
 	KeepAllowed time.Duration
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
 	Hold        func() error // returns an error if the disk is full
 }
 
-// Logs has the four logs of a node. Allowed has the answers of allow, and Advised has all stricter
-// answers. Outcomes says how payments ended. Questions has the questions that the hub has asked about
-// past payments, with the institution's answers.
+// Logs holds a node's four logs. Allowed stores the answers with the advice allow, and Advised
+// stores all stricter answers. Outcomes stores how payments ended. Questions stores the hub's
+// questions about past payments, with the institution's replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 
 	keep, keepAllowed time.Duration
 }
 
-// advisedQueueBytes is the memory for answers stricter than allow that wait for the disk. It is
-// enough for several seconds with 20,000 such answers a second.
+// advisedQueueBytes is the size of the Advised log's write queue. It holds several seconds of
+// answers at 20,000 per second.
 const advisedQueueBytes = 64 << 20
 
-// minQuestionsBytes is the minimum disk space for questions. It is enough for all questions that the
-// hub is allowed to ask in two days, even if they have the maximum length. The questions of the last
-// day must be there, because the node counts them to limit their number.
+// minQuestionsBytes is the minimum disk quota of the Questions log. It fits two days of
+// maximum-length questions at the highest permitted rate. The last day's questions must be
+// retained, because the node counts them to enforce that rate.
 const minQuestionsBytes = 32 << 20
 
 // Open opens the logs in a directory.
@@ -69,8 +69,8 @@ func Open(dir string, o Options) (*Logs, error) {
 	return l, nil
 }
 
-// unusedBytes returns the disk space that the logs Outcomes and Advised do not need now. The log
-// Allowed uses this space, because it has far more records, until the other two logs need it.
+// unusedBytes returns the unused quota of the Outcomes and Advised logs. The much busier Allowed
+// log borrows this space until they need it.
 func (l *Logs) unusedBytes() (bytes int64) {
 	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
 		stats := log.Stats()

@@ -14,48 +14,47 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Archive finds the decisions that one node has stored. A decision is an answer to a check, with the
-// data that led to it. Callers name an institution, and get only the answers to this institution.
+// Archive searches the decisions stored on one node. A decision is the answer to a check, together
+// with its inputs. Every lookup is restricted to one institution.
 type Archive struct {
 	logs *Logs
 	node string // name of the node
 	now  func() int64
-	// namesPerson reports whether a text contains the phone, card or another number of a person.
-	namesPerson func(string) bool
-	// OnFinding is called if an outcome is a finding about a payment, such as confirmed_fraud, and not only
-	// the result of its authorization. D is the last answer about the payment, without this outcome. OnFinding may be nil.
+	// containsPersonalData reports whether a text contains a phone number, a card number or the
+	// like.
+	containsPersonalData func(string) bool
+	// OnFinding, if not nil, is called for each reported finding. A finding is an outcome such as
+	// confirmed_fraud, as opposed to the result of the authorization. d is the payment's last
+	// answer, and does not include the new outcome yet.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice
-	searches   chan struct{} // its capacity limits the searches at a time
-	walks      chan struct{} // allows one call of Walk at a time
+	searches   chan struct{} // semaphore that limits concurrent searches
+	walks      chan struct{} // semaphore that allows one Walk at a time
 }
 
 // NewArchive returns an archive for the logs of a node. now returns the time in Unix milliseconds.
-func NewArchive(logs *Logs, node string, now func() int64, namesPerson func(string) bool) *Archive {
-	return &Archive{logs: logs, node: node, now: now, namesPerson: namesPerson, walks: make(chan struct{}, 1),
+func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData func(string) bool) *Archive {
+	return &Archive{logs: logs, node: node, now: now, containsPersonalData: containsPersonalData, walks: make(chan struct{}, 1),
 		searches: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leaves processors for checks
 }
 
-// NotKeptError is the error about a decision that cannot be found. Its text has the possible
-// reason.
+// NotKeptError reports that a decision was not found. Its text includes the likely reason.
 type NotKeptError struct{ text string }
 
 func (e *NotKeptError) Error() string { return e.text }
 
 const (
-	// maxWork is the maximum work of a call of List, in units. Skipping a record that cannot match is one
-	// unit. All units together take some tens of milliseconds.
+	// maxWork is the work budget of one List call, and amounts to some tens of milliseconds.
+	// Skipping a record that cannot match costs one unit.
 	maxWork = 100_000
-	// readWork is the number of units for decoding a record.
+	// readWork is the cost of decoding a record.
 	readWork = 20
-	// A search by time reads one short period (slice) after the other. maxSliceWork is the maximum
-	// work for a slice.
-	maxSliceWork = 20_000
-	// firstSliceMillis is the length of the first slice in milliseconds.
+	// A search by time proceeds in short time slices. maxSliceWork is the work budget of one slice.
+	maxSliceWork     = 20_000
 	firstSliceMillis = int64(16)
-	// maxRecordsPerKey is the maximum number of records to read for one key. If a key has more, the
-	// search reads all records by time instead.
+	// maxRecordsPerKey is the maximum number of records to read for one key. Beyond that, the
+	// search falls back to scanning by time.
 	maxRecordsPerKey = 2_000
 )
 
@@ -72,10 +71,10 @@ func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.De
 }
 
 func (a *Archive) findByID(ctx context.Context, id ID, institution string) (found *apiv1.Decision, err error) {
-	text := id.String()
+	idText := id.String()
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		err := log.FindBetween(ctx, id.Key(), id.Time(), id.Time()+1, func(_ recordlog.Position, _ int64, record []byte) bool {
-			if d := a.decodeDecision(record); d != nil && d.Id == text && d.Institution == institution {
+			if d := a.decodeDecision(record); d != nil && d.Id == idText && d.Institution == institution {
 				found = d
 			}
 			return found == nil
@@ -87,15 +86,15 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 	return nil, nil
 }
 
-// notKeptError returns an error with a message and the possible reason why an answer is missing. at
-// is the time of the answer.
-func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, at int64, message string) error {
+// notKeptError returns an error that consists of message and the likely reason why the answer from
+// answeredAt is missing.
+func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
 	reason := ""
-	lost, err := gaps.countMissing(ctx, a.logs.Advised, at, at+1)
+	lost, err := gaps.countMissing(ctx, a.logs.Advised, answeredAt, answeredAt+1)
 	if err != nil {
 		return err
 	}
-	switch leftOut, err := gaps.countMissing(ctx, a.logs.Allowed, at, at+1); {
+	switch leftOut, err := gaps.countMissing(ctx, a.logs.Allowed, answeredAt, answeredAt+1); {
 	case err != nil:
 		return err
 	case lost > 0:
@@ -103,20 +102,20 @@ func (a *Archive) notKeptError(ctx context.Context, gaps gapReader, at int64, me
 	case leftOut > 0:
 		reason = "; it may have been an answer of allow: this node was too busy then to store all of them"
 	default:
-		kept := &apiv1.ListDecisionsResponse{AllowedFromMs: keptFrom(a.logs.Allowed), AdvisedFromMs: keptFrom(a.logs.Advised)}
-		if at < a.KeptFrom() {
-			reason = "; it may be too old: " + kept.KeptSince(apiv1.Moment)
+		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: keptFrom(a.logs.Allowed), AdvisedFromMs: keptFrom(a.logs.Advised)}
+		if answeredAt < a.KeptFrom() {
+			reason = "; it may be too old: " + retention.KeptSince(apiv1.Moment)
 		}
 	}
 	return &NotKeptError{message + reason}
 }
 
-// decodeDecision decodes a decision, and sets the fields that follow from its id. It returns nil
-// for other records.
+// decodeDecision decodes a decision and restores the fields that are not stored. It returns nil for
+// other records.
 func (a *Archive) decodeDecision(record []byte) *apiv1.Decision {
 	d, err := ReadDecision(record)
 	if err != nil || d == nil {
-		return nil // a later version has written the record
+		return nil // another kind of record, or a newer format
 	}
 	id, err := ParseID(d.Answer.GetDecisionId())
 	if err != nil {
@@ -126,8 +125,7 @@ func (a *Archive) decodeDecision(record []byte) *apiv1.Decision {
 	return d
 }
 
-// keptFrom returns the time since which a log still has its answers. The time is zero if the log has
-// removed no answers yet.
+// keptFrom returns the time of a log's oldest record, or zero if the log has never removed any.
 func keptFrom(log *recordlog.Log) int64 {
 	if s := log.Stats(); s.HasRemoved {
 		return s.Oldest
@@ -135,7 +133,6 @@ func keptFrom(log *recordlog.Log) int64 {
 	return 0
 }
 
-// countMissing returns the number of answers that a log lacks between two times.
 func (a *Archive) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (uint64, error) {
 	return newGapReader(from).countMissing(ctx, log, from, to)
 }
@@ -148,21 +145,21 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised}, work: maxWork}
+	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised}, budget: maxWork}
 	if f.includesAllowed() {
 		s.logs = append(s.logs, a.logs.Allowed)
 	}
 	var isComplete bool
 	var err error
 	switch {
-	case f.transaction != "":
-		isComplete, err = s.findByKey(ctx, TransactionKey(f.transaction), s.from, s.to)
+	case f.transactionID != "":
+		isComplete, err = s.findByKey(ctx, TransactionKey(f.transactionID), s.from, s.to)
 		s.sort()
 	case f.req.Outcome != "" && f.req.Outcome != noOutcome:
 		isComplete, err = s.findByOutcome(ctx)
 	}
 	if !isComplete && err == nil {
-		s.found, s.next, s.work = nil, "", maxWork
+		s.found, s.next, s.budget = nil, "", maxWork
 		err = s.findNewestFirst(ctx)
 	}
 	if err != nil {
@@ -194,25 +191,25 @@ type search struct {
 	*Filter
 	archive *Archive
 	logs    []*recordlog.Log
-	work    int // units of work that the search can still do
+	budget  int // remaining work budget
 	found   []*apiv1.Decision
 	next    string // cursor of the next page
-	err     error  // error while a record was added
+	err     error  // error from add
 }
 
 // add adds the decision in a record to s.found, if it matches the filter.
 func (s *search) add(ctx context.Context, record []byte) {
-	s.work--
+	s.budget--
 	if !s.mayMatch(record) {
 		return
 	}
-	s.work -= readWork
+	s.budget -= readWork
 	d := s.archive.decodeDecision(record)
 	if d == nil || !s.matches(d) {
 		return
 	}
 	if s.req.Outcome != "" {
-		s.work -= readWork
+		s.budget -= readWork
 		if s.err = s.archive.addOutcomes(ctx, d); s.err != nil || !s.matchesOutcome(d) {
 			return
 		}
@@ -232,62 +229,62 @@ func (s *search) sort() { slices.SortFunc(s.found, newestFirst) }
 
 func newestFirst(a, b *apiv1.Decision) int { return strings.Compare(b.Id, a.Id) }
 
-// findByKey adds the decisions between two times that have a key, such as a transaction id. It returns
-// false if the logs have at least maxRecordsPerKey records with this key.
+// findByKey adds the decisions in [from, to) that are indexed under key. It returns false if it
+// reached maxRecordsPerKey.
 func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isComplete bool, err error) {
-	records := 0
+	recordCount := 0
 	for _, log := range s.logs {
 		err := log.FindBetween(ctx, key, from, to, func(_ recordlog.Position, _ int64, record []byte) bool {
-			records++
+			recordCount++
 			s.add(ctx, record)
-			return s.err == nil && records < maxRecordsPerKey
+			return s.err == nil && recordCount < maxRecordsPerKey
 		})
 		if err = cmp.Or(err, s.err); err != nil {
 			return false, err
 		}
 	}
-	return records < maxRecordsPerKey, nil
+	return recordCount < maxRecordsPerKey, nil
 }
 
-// findByOutcome first finds outcomes and then their decisions. That is fast for rare outcomes, such as
-// frauds. If there are too many outcomes, it returns false, and the caller must search by time. A search by
-// time is fast for frequent outcomes, because every period has enough decisions with the outcome.
+// findByOutcome looks up the matching outcomes first, and then their decisions. That is fast for
+// rare outcomes such as fraud. If there are too many, it returns false, and the caller must search
+// by time, which fills a page quickly for a frequent outcome.
 func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error) {
-	ids, records := map[string]ID{}, 0
+	ids, recordCount := map[string]ID{}, 0
 	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(s.req.Outcome), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
-		records++
+		recordCount++
 		if o := readOutcome(record); o != nil && (s.after == "" || o.DecisionId < s.after) {
 			if id, err := ParseID(o.DecisionId); err == nil && s.from <= id.Time() && id.Time() < s.to {
 				ids[o.DecisionId] = id
 			}
 		}
-		return records < maxSliceWork
+		return recordCount < maxSliceWork
 	})
-	if err != nil || records == maxSliceWork {
+	if err != nil || recordCount == maxSliceWork {
 		return false, err
 	}
 	newestIDs := make([]string, 0, len(ids))
-	for text := range ids {
-		newestIDs = append(newestIDs, text)
+	for idText := range ids {
+		newestIDs = append(newestIDs, idText)
 	}
 	slices.SortFunc(newestIDs, func(a, b string) int { return strings.Compare(b, a) })
-	for i, text := range newestIDs {
-		if _, err := s.findByKey(ctx, ids[text].Key(), ids[text].Time(), ids[text].Time()+1); err != nil {
+	for i, idText := range newestIDs {
+		if _, err := s.findByKey(ctx, ids[idText].Key(), ids[idText].Time(), ids[idText].Time()+1); err != nil {
 			return false, err
 		}
-		if hasMore := i+1 < len(newestIDs); hasMore && (len(s.found) >= s.limit || s.work <= 0) {
-			s.next = text
+		if hasMore := i+1 < len(newestIDs); hasMore && (len(s.found) >= s.limit || s.budget <= 0) {
+			s.next = idText
 			return true, nil
 		}
-		s.work -= readWork * readWork // findByKey searches every file of the log
+		s.budget -= readWork * readWork // findByKey searches every file of the log
 	}
 	return true, nil
 }
 
-// findNewestFirst reads one slice of time after the other, the newest first. In the logs, decisions
-// are not exactly in the order of their ids, so each slice is sorted.
+// findNewestFirst scans backwards in time slices. The logs are only roughly ordered by id, so each
+// slice is sorted.
 func (s *search) findNewestFirst(ctx context.Context) error {
-	// Answers can have a later time than now only if the clock was set back.
+	// Look up to a day into the future, in case the clock was set back.
 	now, oldest := s.archive.now()+1, s.oldestTime()
 	to := min(s.to, now+dayMillis)
 	for sliceMillis := max(firstSliceMillis, to-now); to > oldest; {
@@ -305,12 +302,12 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 		switch {
 		case to <= oldest:
 			return nil
-		case len(s.found) >= s.limit, s.work <= 0:
+		case len(s.found) >= s.limit, s.budget <= 0:
 			s.next = firstIDAt(to)
 			return nil
 		case to == now:
 			sliceMillis = firstSliceMillis
-		case slice.work > maxSliceWork*9/10:
+		case slice.budget > maxSliceWork*9/10:
 			sliceMillis *= 4
 		}
 	}
@@ -332,17 +329,17 @@ func (s *search) oldestTime() int64 {
 	return max(s.from, oldest)
 }
 
-// readSlice reads and sorts the matching answers between two times. If it has read all these answers,
-// reached is equal to from. If this takes too much work, readSlice stops at the later time reached, and the
-// caller must not use the incomplete slice.
+// readSlice reads and sorts the matching answers in [from, to). On success, reached equals from. If
+// the work budget runs out, reached is the later time at which reading stopped, and the slice must
+// be discarded.
 func (s *search) readSlice(ctx context.Context, from, to int64) (slice *search, reached int64, err error) {
-	slice = &search{Filter: s.Filter, archive: s.archive, work: maxSliceWork}
+	slice = &search{Filter: s.Filter, archive: s.archive, budget: maxSliceWork}
 	reached = from
 	for _, log := range s.logs {
-		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, at int64, record []byte) bool {
+		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
 			slice.add(ctx, record)
-			if slice.work <= 0 && to-from > 1 {
-				reached = max(from+1, min(at, to-1))
+			if slice.budget <= 0 && to-from > 1 {
+				reached = max(from+1, min(recordTime, to-1))
 			}
 			return slice.err == nil && reached == from
 		})
@@ -350,13 +347,13 @@ func (s *search) readSlice(ctx context.Context, from, to int64) (slice *search, 
 			return slice, reached, err
 		}
 	}
-	s.work -= maxSliceWork - slice.work
+	s.budget -= maxSliceWork - slice.budget
 	slice.sort()
 	return slice, reached, nil
 }
 
-// firstIDAt returns the lowest id that an answer at a time can have. As a cursor, it leads to the
-// answers before this time.
+// firstIDAt returns the lowest possible id for a time. Used as a cursor, it selects the answers
+// before that time.
 func firstIDAt(millis int64) string {
 	var id ID
 	binary.BigEndian.PutUint16(id[:2], uint16(millis>>32))

@@ -16,7 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// testNode is the archive of one node. now is its clock, which the test sets.
+// testNode is an Archive with a settable clock, now.
 type testNode struct {
 	*Archive
 	idPart NodePart
@@ -24,11 +24,11 @@ type testNode struct {
 	count  uint64
 }
 
-const morning = int64(1_790_000_000_000)
+const startTime = int64(1_790_000_000_000)
 
 func newTestNode(t testing.TB, name string) *testNode {
 	t.Helper()
-	node := &testNode{now: morning, idPart: NodePart([]byte(name + "----"))}
+	node := &testNode{now: startTime, idPart: NodePart([]byte(name + "----"))}
 	logs, err := Open(t.TempDir(), Options{Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) }})
 	if err != nil {
 		t.Fatal(err)
@@ -42,19 +42,19 @@ func newTestNode(t testing.TB, name string) *testNode {
 	return node
 }
 
-// recordAnswer stores a decision like the recorder, and returns its id.
-func (node *testNode) recordAnswer(t testing.TB, at int64, institution, transaction, advice string, changes ...func(*apiv1.Decision)) string {
+// recordAnswer stores a decision the way Recorder does, and returns its id.
+func (node *testNode) recordAnswer(t testing.TB, answeredAt int64, institution, transactionID, advice string, edits ...func(*apiv1.Decision)) string {
 	t.Helper()
 	node.count++
 	id := ID{}
 	binary.BigEndian.PutUint64(id[8:], node.count)
-	binary.BigEndian.PutUint16(id[:2], uint16(at>>32))
-	binary.BigEndian.PutUint32(id[2:6], uint32(at))
+	binary.BigEndian.PutUint16(id[:2], uint16(answeredAt>>32))
+	binary.BigEndian.PutUint32(id[2:6], uint32(answeredAt))
 	copy(id[6:], node.idPart[:])
-	decision := &apiv1.Decision{Institution: institution, Payment: &apiv1.Payment{TransactionId: transaction, Phase: "pre"},
+	decision := &apiv1.Decision{Institution: institution, Payment: &apiv1.Payment{TransactionId: transactionID, Phase: "pre"},
 		Answer: &apiv1.CheckResponse{Advice: advice, DecisionId: id.String()}}
-	for _, change := range changes {
-		change(decision)
+	for _, edit := range edits {
+		edit(decision)
 	}
 	data, err := decision.MarshalVT()
 	if err != nil {
@@ -64,7 +64,7 @@ func (node *testNode) recordAnswer(t testing.TB, at int64, institution, transact
 	if advice == "allow" {
 		log = node.logs.Allowed
 	}
-	if !log.Append(at, [2]uint64{id.Key(), TransactionKey(transaction)}, append([]byte{kindDecision}, data...)) {
+	if !log.Append(answeredAt, [2]uint64{id.Key(), TransactionKey(transactionID)}, append([]byte{kindDecision}, data...)) {
 		t.Fatal("the answer was not stored")
 	}
 	return id.String()
@@ -91,23 +91,23 @@ func joinTransactionIDs(list []*apiv1.Decision) string {
 	return strings.Join(ids, " ")
 }
 
-func newToken(first byte) []byte { return append([]byte{first}, make([]byte, 15)...) }
+func newToken(firstByte byte) []byte { return append([]byte{firstByte}, make([]byte, 15)...) }
 
 func TestEachFieldOfFilterIsApplied(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, morning, "acme", "T-1", "allow")
-	node.recordAnswer(t, morning+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
+	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.recordAnswer(t, startTime+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
 		decision.Answer.Reasons = []*apiv1.Reason{{Rule: "night-limit"}, {Listing: "12.0", Matched: []*apiv1.Matched{{Listing: "12.1"}}}}
 		decision.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: newToken(1)}, {Token: newToken(2)}}}}
 	})
-	node.recordAnswer(t, morning+2000, "acme", "T-3", "step_up", func(decision *apiv1.Decision) { decision.Payment.Phase = "in" })
-	node.recordAnswer(t, morning+2500, "beta", "T-1", "deny")
-	node.now = morning + 10_000
+	node.recordAnswer(t, startTime+2000, "acme", "T-3", "step_up", func(decision *apiv1.Decision) { decision.Payment.Phase = "in" })
+	node.recordAnswer(t, startTime+2500, "beta", "T-1", "deny")
+	node.now = startTime + 10_000
 	if _, err := node.Report(context.Background(), []*apiv1.PaymentOutcome{{TransactionId: "T-2", Result: "charged_back"}}, "acme"); err != nil {
 		t.Fatal(err)
 	}
-	subject := func(kind, role string, first byte) *apiv1.Subject {
-		return &apiv1.Subject{Kind: kind, Role: role, Tokens: []*apiv1.AskedToken{{Token: newToken(first)}}}
+	subject := func(kind, role string, firstByte byte) *apiv1.Subject {
+		return &apiv1.Subject{Kind: kind, Role: role, Tokens: []*apiv1.AskedToken{{Token: newToken(firstByte)}}}
 	}
 	for name, c := range map[string]struct {
 		req  *apiv1.ListDecisionsRequest
@@ -115,9 +115,9 @@ func TestEachFieldOfFilterIsApplied(t *testing.T) {
 	}{
 		"all, the newest first":          {&apiv1.ListDecisionsRequest{}, "T-3 T-2 T-1"},
 		"a transaction":                  {&apiv1.ListDecisionsRequest{TransactionId: "T-1"}, "T-1"},
-		"a start time":                   {&apiv1.ListDecisionsRequest{FromMs: morning + 1000}, "T-3 T-2"},
-		"an end time":                    {&apiv1.ListDecisionsRequest{ToMs: morning + 1000}, "T-1"},
-		"a transaction and a later time": {&apiv1.ListDecisionsRequest{TransactionId: "T-1", FromMs: morning + 1}, ""},
+		"a start time":                   {&apiv1.ListDecisionsRequest{FromMs: startTime + 1000}, "T-3 T-2"},
+		"an end time":                    {&apiv1.ListDecisionsRequest{ToMs: startTime + 1000}, "T-1"},
+		"a transaction and a later time": {&apiv1.ListDecisionsRequest{TransactionId: "T-1", FromMs: startTime + 1}, ""},
 		"a minimum advice":               {&apiv1.ListDecisionsRequest{Advice: "limit"}, "T-2"},
 		"allow as minimum advice":        {&apiv1.ListDecisionsRequest{Advice: "allow"}, "T-3 T-2 T-1"},
 		"a rule":                         {&apiv1.ListDecisionsRequest{Rule: "night-limit"}, "T-2"},
@@ -132,7 +132,7 @@ func TestEachFieldOfFilterIsApplied(t *testing.T) {
 		"an outcome":                     {&apiv1.ListDecisionsRequest{Outcome: "charged_back"}, "T-2"},
 		"another outcome":                {&apiv1.ListDecisionsRequest{Outcome: "approved"}, ""},
 		"no outcome":                     {&apiv1.ListDecisionsRequest{Outcome: "none"}, "T-3 T-1"},
-		"an outcome and an earlier time": {&apiv1.ListDecisionsRequest{Outcome: "charged_back", ToMs: morning}, ""},
+		"an outcome and an earlier time": {&apiv1.ListDecisionsRequest{Outcome: "charged_back", ToMs: startTime}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := joinTransactionIDs(node.list(t, c.req).Decisions); got != c.want {
@@ -155,14 +155,14 @@ func TestErrorsNameWrongFilterField(t *testing.T) {
 		"subject.tokens[0].token: ": {Subject: &apiv1.Subject{Kind: "ip", Tokens: []*apiv1.AskedToken{{Token: []byte{1}}}}},
 	} {
 		if _, err := ParseFilter(req, "acme"); err == nil || !strings.HasPrefix(err.Error(), field) {
-			t.Errorf("%s%v", field, err)
+			t.Errorf("want an error with the prefix %q, got %v", field, err)
 		}
 	}
 }
 
-// A client that reads one page after the other gets each matching decision once and in order. This
-// must be true for any number of nodes, while new decisions arrive, and if the records in a log are
-// not exactly in order.
+// A client that pages through the results gets each matching decision once and in order. This must
+// hold for any number of nodes, while new decisions arrive, and when log records are slightly out
+// of order.
 func TestPagesHaveEachAnswerOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		nodes := make([]*testNode, rapid.IntRange(1, 3).Draw(r, "nodes"))
@@ -175,11 +175,11 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 		var want []string
 		req := &apiv1.ListDecisionsRequest{Advice: rapid.SampledFrom([]string{"", "observe", "deny"}).Draw(r, "advice"), Limit: uint32(rapid.IntRange(1, 40).Draw(r, "limit"))}
 		matchingAdvices := map[string]string{"": "allow step_up deny", "observe": "step_up deny", "deny": "deny"}[req.Advice]
-		at := morning
+		answeredAt := startTime
 		add := func(isWanted bool) {
-			at += random.Int64N(spread)
+			answeredAt += random.Int64N(spread)
 			advice := advices[random.IntN(len(advices))]
-			id := nodes[random.IntN(len(nodes))].recordAnswer(t, at-random.Int64N(20), "acme", "T", advice)
+			id := nodes[random.IntN(len(nodes))].recordAnswer(t, answeredAt-random.Int64N(20), "acme", "T", advice)
 			if isWanted && strings.Contains(matchingAdvices, advice) {
 				want = append(want, id)
 			}
@@ -194,7 +194,7 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 			}
 			var pages []*apiv1.ListDecisionsResponse
 			for _, n := range nodes {
-				n.now = at
+				n.now = answeredAt
 				pages = append(pages, n.list(t, req))
 			}
 			page := MergePages(pages, Limit(req))
@@ -204,7 +204,7 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 			if req.After = page.Next; req.After == "" {
 				break
 			}
-			at += 100
+			answeredAt += 100
 			add(false)
 		}
 		slices.Sort(want)
@@ -215,14 +215,14 @@ func TestPagesHaveEachAnswerOnce(t *testing.T) {
 	})
 }
 
-// If no decision matches, a call must not read all records. It must return an empty page with a
+// Even if nothing matches, one call must not read all records. It must return an empty page with a
 // cursor.
 func TestPageIsReadInLimitedTime(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(30_000) {
-		node.recordAnswer(t, morning+i/10, "acme", "", "step_up")
+		node.recordAnswer(t, startTime+i/10, "acme", "", "step_up")
 	}
-	node.now = morning + 3_000
+	node.now = startTime + 3_000
 	f, err := ParseFilter(&apiv1.ListDecisionsRequest{Phase: "post"}, "acme")
 	if err != nil {
 		t.Fatal(err)
@@ -238,53 +238,54 @@ func TestPageIsReadInLimitedTime(t *testing.T) {
 		}
 	}
 	if minCalls := 30_000 * readWork / (maxWork + maxSliceWork); calls < minCalls {
-		t.Errorf("%d calls have read all records, although each may do only %d units of work", calls, maxWork)
+		t.Errorf("only %d calls read all records, despite a budget of %d each", calls, maxWork)
 	}
 }
 
 func TestPageCountsAnswersThatWereNotStored(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, morning, "acme", "T-1", "allow")
-	gap := Gap{From: morning + 10_000, To: morning + 20_000, Count: 7}
+	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	gap := Gap{From: startTime + 10_000, To: startTime + 20_000, Count: 7}
 	if !node.logs.Allowed.Append(gap.To, [2]uint64{gapKey}, gap.append(nil)) {
 		t.Fatal("the gap was not stored")
 	}
-	node.now = morning + 30_000
+	node.now = startTime + 30_000
 	for name, c := range map[string]struct {
 		req  *apiv1.ListDecisionsRequest
 		want uint64
 	}{
 		"all":                     {&apiv1.ListDecisionsRequest{}, 7},
 		"a transaction":           {&apiv1.ListDecisionsRequest{TransactionId: "T-2"}, 7},
-		"the time before the gap": {&apiv1.ListDecisionsRequest{ToMs: morning + 10_000}, 0},
-		"the time after the gap":  {&apiv1.ListDecisionsRequest{FromMs: morning + 20_001}, 0},
+		"the time before the gap": {&apiv1.ListDecisionsRequest{ToMs: startTime + 10_000}, 0},
+		"the time after the gap":  {&apiv1.ListDecisionsRequest{FromMs: startTime + 20_001}, 0},
 		"answers above allow":     {&apiv1.ListDecisionsRequest{Advice: "deny"}, 0},
 	} {
 		if got := node.list(t, c.req).LeftOut; got != c.want {
-			t.Errorf("%s: %d", name, got)
+			t.Errorf("%s: unexpected LeftOut %d", name, got)
 		}
 	}
-	for at, wantReason := range map[int64]string{morning + 15_000: "too busy then", morning + 25_000: "is kept"} {
-		id, _ := ParseID(firstIDAt(at))
+	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy then", startTime + 25_000: "is kept"} {
+		id, _ := ParseID(firstIDAt(answeredAt))
 		_, err := node.Get(t.Context(), id, "acme")
 		if _, isNotKept := errors.AsType[*NotKeptError](err); !isNotKept || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {
-			t.Errorf("%d: %v", at, err)
+			t.Errorf("%d: %v", answeredAt, err)
 		}
 	}
 }
 
-// The page and the error for a removed answer must say since when answers are stored.
+// After answers were removed, both a page and the not-found error must say how far back the log
+// reaches.
 func TestPageShowsSinceWhenAnswersAreKept(t *testing.T) {
 	node := newTestNode(t, "n1")
-	oldID := node.recordAnswer(t, morning, "acme", "T-1", "deny")
-	node.recordAnswer(t, morning+60_000, "acme", "T-2", "allow")
+	oldID := node.recordAnswer(t, startTime, "acme", "T-1", "deny")
+	node.recordAnswer(t, startTime+60_000, "acme", "T-2", "allow")
 	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from != 0 {
 		t.Errorf("answers are kept since %d, although no answer was removed", from)
 	}
-	node.now = morning + 181*dayMillis
+	node.now = startTime + 181*dayMillis
 	node.recordAnswer(t, node.now, "acme", "T-3", "deny")
-	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from <= morning {
-		t.Errorf("answers are kept since %d", from)
+	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from <= startTime {
+		t.Errorf("got KeptFromMs %d, want a time after the removed answer", from)
 	}
 	id, _ := ParseID(oldID)
 	if _, err := node.Get(t.Context(), id, "acme"); err == nil || !strings.Contains(err.Error(), "too old") {
@@ -299,7 +300,7 @@ func BenchmarkList(b *testing.B) {
 		if i%100 == 0 {
 			advice = "deny"
 		}
-		node.recordAnswer(b, morning+i/20, "acme", fmt.Sprint("T-", i), advice, func(decision *apiv1.Decision) {
+		node.recordAnswer(b, startTime+i/20, "acme", fmt.Sprint("T-", i), advice, func(decision *apiv1.Decision) {
 			decision.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: newToken(1)}}}}
 			decision.Answer.Root, decision.Program = make([]byte, 32), strings.Repeat("x", 300)
 		})
@@ -307,7 +308,7 @@ func BenchmarkList(b *testing.B) {
 			_ = node.logs.Allowed.Flush()
 		}
 	}
-	node.now = morning + 25_000
+	node.now = startTime + 25_000
 	for name, req := range map[string]*apiv1.ListDecisionsRequest{
 		"newest":      {},
 		"transaction": {TransactionId: "T-77"},

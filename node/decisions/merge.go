@@ -6,15 +6,15 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// pageBytes is the maximum size of a page. By default, a gRPC client accepts 4 MiB.
-const pageBytes = 2 << 20
+// maxPageBytes is the maximum size of a page. By default, a gRPC client accepts 4 MiB.
+const maxPageBytes = 2 << 20
 
-// CutPage removes the last decisions of a page that is too large, and sets the cursor of the next
-// page.
+// CutPage truncates a page that exceeds limit decisions or maxPageBytes, and sets its cursor
+// accordingly.
 func CutPage(page *apiv1.ListDecisionsResponse, limit int) {
-	bytes := 0
+	size := 0
 	for i, d := range page.Decisions {
-		if bytes += d.SizeVT(); i > 0 && (i == limit || bytes > pageBytes) {
+		if size += d.SizeVT(); i > 0 && (i == limit || size > maxPageBytes) {
 			page.Decisions = page.Decisions[:i]
 			page.Next = page.Decisions[i-1].Id
 			return
@@ -22,9 +22,9 @@ func CutPage(page *apiv1.ListDecisionsResponse, limit int) {
 	}
 }
 
-// MergePages merges the pages with which several nodes have answered the same request. Each node has
-// only searched as far as the next cursor on its page. So the merged page ends at the newest of these
-// cursors, and leaves out older decisions.
+// MergePages merges the pages that several nodes returned for the same request. Each node searched
+// only as far back as its own cursor, so the merged page ends at the newest cursor and drops older
+// decisions.
 func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDecisionsResponse {
 	merged := &apiv1.ListDecisionsResponse{}
 	for _, p := range pages {

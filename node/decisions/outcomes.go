@@ -16,30 +16,30 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// results has the possible results of a payment, which an institution reports as its outcome.
-var results = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
+// validResults lists the results that an institution can report as the outcome of a payment.
+var validResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
 
 func validateResult(field, result string) error {
-	if !slices.Contains(results, result) {
-		return bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use %s", field, result, strings.Join(results, ", "))
+	if !slices.Contains(validResults, result) {
+		return bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use %s", field, result, strings.Join(validResults, ", "))
 	}
 	return nil
 }
 
 const (
-	// dayMillis is a day. If a clock was set back by at most a day between an answer and its outcome,
-	// the outcome is still found.
+	// dayMillis is one day. Searches use it as slack, so that an outcome is found even if the clock
+	// was set back after its answer.
 	dayMillis = int64(24 * 60 * 60 * 1000)
-	// maxPaymentAgeMillis is the maximum age of an answer that can be found by the transaction id
-	// of an outcome. Card schemes accept chargebacks for up to 180 days.
+	// maxPaymentAgeMillis is how far back an outcome's transaction id is searched. Card schemes
+	// accept chargebacks for up to 180 days.
 	maxPaymentAgeMillis = 180 * dayMillis
 	// minTimeMillis is the earliest time that is accepted, in September 2001. A smaller number is
 	// probably a time in seconds.
 	minTimeMillis = int64(1e12)
 )
 
-// resultKey returns the key of all outcomes with this result. Each outcome also has the key of its
-// decision.
+// resultKey returns the index key for all outcomes with this result. An outcome is also indexed
+// under its decision's key.
 func resultKey(result string) uint64 { return hashKey('r', result) }
 
 func readOutcome(record []byte) *apiv1.PaymentOutcome {
@@ -53,7 +53,7 @@ func readOutcome(record []byte) *apiv1.PaymentOutcome {
 	return o
 }
 
-// addOutcomes sets the outcomes of a decision, in the order in which they happened.
+// addOutcomes fills in d.Outcomes in chronological order.
 func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	id, err := ParseID(d.Id)
 	if err != nil {
@@ -71,15 +71,16 @@ func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	return err
 }
 
-// Noted is the result of recording an outcome. Decisions is the number of decisions to which the outcome
-// was added. If the outcome was not added to all matching decisions, Err says why.
+// Noted is the result of recording an outcome. Decisions is the number of stored answers that
+// received the outcome. Err is set if some or all of them did not.
 type Noted struct {
 	Decisions uint32
 	Err       error // a [NotKeptError] if there is no matching answer
 }
 
-// NotedWithPeers is the result of recording an outcome at one of several nodes. PeerAnswers has the
-// other nodes' answers about the same payment. These nodes must record the outcome, too.
+// NotedWithPeers is the result of recording an outcome at one of several nodes. PeerAnswers holds
+// the other nodes' answers for the same payment. The caller must forward the outcome to those
+// nodes.
 type NotedWithPeers struct {
 	Noted
 	PeerAnswers []*apiv1.Decision
@@ -95,14 +96,15 @@ func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, 
 	return list, err
 }
 
-// PeerAnswers has the answers of the institution's other nodes about the payments in a list of outcomes.
+// PeerAnswers holds the answers that the institution's other nodes stored for the payments in a
+// list of outcomes.
 type PeerAnswers struct {
 	Answers      [][]*apiv1.Decision // by index of the outcome; nil if there are no other nodes
 	Faults       map[int]string      // errors of other nodes, by index of the outcome
 	IsIncomplete bool                // at least one node has not sent its answers
 }
 
-// Of returns the answers about the payment of the outcome with this index.
+// Of returns the answers for outcome i.
 func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 	if i < len(p.Answers) {
 		return p.Answers[i]
@@ -110,9 +112,8 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 	return nil
 }
 
-// ReportWithPeers records outcomes like Report. Several payments can have the transaction id of an
-// outcome, some of them only at other nodes. So ReportWithPeers also needs the answers of the other
-// nodes to find the right payment.
+// ReportWithPeers is like Report, but also considers the other nodes' answers. They are needed to
+// pick the right payment, because payments at different nodes can share a transaction id.
 func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]NotedWithPeers, error) {
 	a.reportLock.Lock()
 	defer a.reportLock.Unlock()
@@ -124,9 +125,9 @@ func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.Payment
 		if list[i].Err != nil || peerAnswers.IsIncomplete && !identifiesPayment(o) {
 			continue
 		}
-		var ownAnswers []*apiv1.Decision
-		if ownAnswers, list[i].PeerAnswers, list[i].Err = a.findAnswers(ctx, gaps, o, institution, peerAnswers.Of(i)); list[i].Err == nil {
-			list[i].Decisions, list[i].Err = a.recordForAnswers(ctx, ownAnswers, o)
+		var localAnswers []*apiv1.Decision
+		if localAnswers, list[i].PeerAnswers, list[i].Err = a.findAnswers(ctx, gaps, o, institution, peerAnswers.Of(i)); list[i].Err == nil {
+			list[i].Decisions, list[i].Err = a.recordForAnswers(ctx, localAnswers, o)
 		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -148,16 +149,17 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	if count == 0 || a.OnFinding == nil || apiv1.EndsAuthorization(o.Result) {
 		return count, nil
 	}
-	// Rules count a payment once, by the last answer before its authorization.
-	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(timeBeforeEnd(a), timeBeforeEnd(b)) })
-	if earlier := last.Found(); earlier == nil || o.AtMs == 0 || o.AtMs >= earlier.AtMs {
+	// Rules count a payment once, using the last answer before its authorization.
+	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(preAuthorizationTime(a), preAuthorizationTime(b)) })
+	if earlierFinding := last.Found(); earlierFinding == nil || o.AtMs == 0 || o.AtMs >= earlierFinding.AtMs {
 		a.OnFinding(last, o.Result)
 	}
 	return count, nil
 }
 
-// timeBeforeEnd returns the time of an answer, or zero if it was given after the payment.
-func timeBeforeEnd(d *apiv1.Decision) int64 {
+// preAuthorizationTime returns the time of an answer, or zero if the answer was given after the
+// payment.
+func preAuthorizationTime(d *apiv1.Decision) int64 {
 	if d.Payment.GetPhase() == risk.PhasePost.String() {
 		return 0
 	}
@@ -176,7 +178,7 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 		return fmt.Errorf("at_ms: %d is not a time of the past in milliseconds since 1970; correct it, or leave it out to use the present time", o.AtMs)
 	case len(o.Note) > risk.MaxNameBytes:
 		return fmt.Errorf("note: has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
-	case a.namesPerson(o.Note):
+	case a.containsPersonalData(o.Note):
 		return errors.New("note: holds a number of a person, such as a card or a phone; remove it")
 	case o.PaidToMs != 0 && o.PaidToMs <= o.PaidFromMs:
 		return errors.New("paid_to_ms: must be later than paid_from_ms")
@@ -189,20 +191,19 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 	return nil
 }
 
-// findAnswers returns the answers that an outcome is about. own has the answers of this node, and peers
-// has the answers of other nodes. peerAnswers has all answers of other nodes with the outcome's
-// transaction id.
-func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.PaymentOutcome, institution string, peerAnswers []*apiv1.Decision) (own, peers []*apiv1.Decision, err error) {
+// findAnswers returns the answers that an outcome refers to, split into this node's and the other
+// nodes'. peerAnswers holds all answers of other nodes with the outcome's transaction id.
+func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.PaymentOutcome, institution string, peerAnswers []*apiv1.Decision) (local, peers []*apiv1.Decision, err error) {
 	if o.TransactionId != "" {
-		if own, err = a.findByTransaction(ctx, o.TransactionId, institution); err != nil {
+		if local, err = a.findByTransaction(ctx, o.TransactionId, institution); err != nil {
 			return nil, nil, err
 		}
-		if len(own)+len(peerAnswers) == 0 {
+		if len(local)+len(peerAnswers) == 0 {
 			return nil, nil, a.noPaymentError(ctx, gaps, o.TransactionId)
 		}
-		selected, err := FindAnswersOf(o, slices.Concat(own, peerAnswers))
-		isOwn := func(d *apiv1.Decision) bool { return slices.Contains(own, d) }
-		return slices.DeleteFunc(slices.Clone(selected), func(d *apiv1.Decision) bool { return !isOwn(d) }), slices.DeleteFunc(selected, isOwn), err
+		selected, err := FindAnswersOf(o, slices.Concat(local, peerAnswers))
+		isLocal := func(d *apiv1.Decision) bool { return slices.Contains(local, d) }
+		return slices.DeleteFunc(slices.Clone(selected), func(d *apiv1.Decision) bool { return !isLocal(d) }), slices.DeleteFunc(selected, isLocal), err
 	}
 	id, err := ParseID(o.DecisionId)
 	if err != nil {
@@ -215,26 +216,25 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	return []*apiv1.Decision{d}, nil, err
 }
 
-// findByTransaction returns the answers with a transaction id, except for answers that are too old to
-// get an outcome.
-func (a *Archive) findByTransaction(ctx context.Context, transaction, institution string) ([]*apiv1.Decision, error) {
-	if token.IsMissingNumber(transaction) {
-		return nil, fmt.Errorf("transaction_id: %q stands for a missing number, so it names no payment; give the decision_id of the answer", transaction)
+// findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
+func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
+	if token.IsMissingNumber(transactionID) {
+		return nil, fmt.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; give the decision_id of the answer", transactionID)
 	}
-	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transaction, FromMs: a.now() - maxPaymentAgeMillis}, institution)
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
 	if err != nil {
 		return nil, err
 	}
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
-	isComplete, err := s.findByKey(ctx, TransactionKey(f.transaction), f.from, f.to)
+	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
 	if err == nil && !isComplete {
-		err = fmt.Errorf("transaction_id: at least %d answers are about %q, so it does not identify a payment; give the decision_id of the answer", maxRecordsPerKey, transaction)
+		err = fmt.Errorf("transaction_id: at least %d answers are about %q, so it does not identify a payment; give the decision_id of the answer", maxRecordsPerKey, transactionID)
 	}
 	return s.found, err
 }
 
 // noPaymentError returns the error for a transaction id without answers, with possible reasons.
-func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transaction string) error {
+func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
 	since, reason := a.now()-maxPaymentAgeMillis, ""
 	if from := max(since, a.KeptFrom()); from > 0 {
 		reason = "; answers are kept since " + apiv1.Moment(from)
@@ -243,22 +243,22 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactio
 	if leftOut > 0 {
 		reason += fmt.Sprintf("; %d answers of allow were not stored, because this node was too busy", leftOut)
 	}
-	return cmp.Or(err, error(&NotKeptError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transaction, reason)}))
+	return cmp.Or(err, error(&NotKeptError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
 }
 
 // recordOutcome adds an outcome to a decision, unless the decision has this outcome already. It
 // returns false if the outcome cannot be stored.
 func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcome) bool {
 	authorization, finding := d.Authorized(), d.Found()
-	namesPayment := reported.DecisionId != "" || len(reported.Subjects) > 0 || hasPaymentTime(reported)
-	for _, old := range d.Outcomes {
-		isLatest := old == authorization || old == finding
-		// If PaidFromMs is zero, an earlier release has recorded the old outcome, perhaps for a wrong
-		// payment.
-		if namesPayment && old.PaidFromMs == 0 {
+	identifiesPaymentExactly := reported.DecisionId != "" || len(reported.Subjects) > 0 || hasPaymentTime(reported)
+	for _, existing := range d.Outcomes {
+		isLatest := existing == authorization || existing == finding
+		// An outcome without PaidFromMs was recorded by an earlier release, possibly for the wrong
+		// payment, so it is not treated as a duplicate.
+		if identifiesPaymentExactly && existing.PaidFromMs == 0 {
 			continue
 		}
-		if old.Result == reported.Result && old.Note == reported.Note && (old.AtMs == reported.AtMs || reported.AtMs == 0 && isLatest) {
+		if existing.Result == reported.Result && existing.Note == reported.Note && (existing.AtMs == reported.AtMs || reported.AtMs == 0 && isLatest) {
 			return true
 		}
 	}

@@ -18,19 +18,19 @@ func (node *testNode) report(t *testing.T, o *apiv1.PaymentOutcome) (uint32, err
 	return noted[0].Decisions, noted[0].Err
 }
 
-// joinResults returns the results in the outcomes of a decision, the oldest first.
+// joinResults returns the results of a decision's outcomes, oldest first.
 func (node *testNode) joinResults(t *testing.T, id string) string {
 	t.Helper()
 	parsed, err := ParseID(id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	found, err := node.Get(t.Context(), parsed, "acme")
+	decision, err := node.Get(t.Context(), parsed, "acme")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var results []string
-	for _, o := range found.Outcomes {
+	for _, o := range decision.Outcomes {
 		results = append(results, o.Result)
 	}
 	return strings.Join(results, " ")
@@ -38,9 +38,9 @@ func (node *testNode) joinResults(t *testing.T, id string) string {
 
 func TestOutcomeIsRecordedForEachAnswerAboutPayment(t *testing.T) {
 	node := newTestNode(t, "n1")
-	first, second := node.recordAnswer(t, morning, "acme", "T-1", "allow"), node.recordAnswer(t, morning+5000, "acme", "T-1", "step_up")
-	other := node.recordAnswer(t, morning, "beta", "T-1", "allow")
-	node.now = morning + dayMillis
+	first, second := node.recordAnswer(t, startTime, "acme", "T-1", "allow"), node.recordAnswer(t, startTime+5000, "acme", "T-1", "step_up")
+	otherInstitutionID := node.recordAnswer(t, startTime, "beta", "T-1", "allow")
+	node.now = startTime + dayMillis
 	if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}); n != 2 || err != nil {
 		t.Fatal(n, err)
 	}
@@ -48,28 +48,28 @@ func TestOutcomeIsRecordedForEachAnswerAboutPayment(t *testing.T) {
 		t.Fatal(n, err)
 	}
 	if a, b := node.joinResults(t, first), node.joinResults(t, second); a != "approved" || b != "approved charged_back" {
-		t.Errorf("%q, %q", a, b)
+		t.Errorf("got %q and %q, want approved and approved charged_back", a, b)
 	}
-	id, _ := ParseID(other)
-	if found, err := node.Get(t.Context(), id, "beta"); err != nil || len(found.Outcomes) > 0 {
-		t.Errorf("the decision of another institution: %v, %v", found, err)
+	id, _ := ParseID(otherInstitutionID)
+	if decision, err := node.Get(t.Context(), id, "beta"); err != nil || len(decision.Outcomes) > 0 {
+		t.Errorf("the decision of another institution: %v, %v", decision, err)
 	}
-	if _, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: other, Result: "approved"}); err == nil {
+	if _, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: otherInstitutionID, Result: "approved"}); err == nil {
 		t.Error("an outcome was recorded for the decision of another institution")
 	}
 }
 
-// Institutions send a file of outcomes every night, which can contain outcomes of the last nights.
+// A nightly file of outcomes can repeat outcomes from earlier nights.
 func TestRepeatedOutcomeChangesNothing(t *testing.T) {
 	node := newTestNode(t, "n1")
-	id := node.recordAnswer(t, morning, "acme", "T-1", "allow")
-	node.now = morning + 10*dayMillis
+	id := node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.now = startTime + 10*dayMillis
 	report := func(result string, day int64) {
 		t.Helper()
 		node.now += 1000
 		o := &apiv1.PaymentOutcome{TransactionId: "T-1", Result: result}
 		if day > 0 {
-			o.AtMs = morning + day*dayMillis
+			o.AtMs = startTime + day*dayMillis
 		}
 		if n, err := node.report(t, o); n != 1 || err != nil {
 			t.Fatal(n, err)
@@ -90,12 +90,12 @@ func TestRepeatedOutcomeChangesNothing(t *testing.T) {
 	}
 }
 
-// A payment has an authorization (approved, declined) and a finding (such as a confirmed fraud). A new
-// authorization must not replace the finding, and a new finding must not replace the authorization.
+// A payment has an authorization result (approved, declined) and a finding (such as
+// confirmed_fraud). Updating one must not replace the other.
 func TestAuthorizationAndFindingAreKeptSeparately(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, morning, "acme", "T-1", "allow")
-	node.now = morning + dayMillis
+	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.now = startTime + dayMillis
 	report := func(result string) {
 		t.Helper()
 		node.now += 1000
@@ -106,7 +106,7 @@ func TestAuthorizationAndFindingAreKeptSeparately(t *testing.T) {
 	matchingFilters := func() string {
 		t.Helper()
 		var matching []string
-		for _, result := range append([]string{noOutcome}, results...) {
+		for _, result := range append([]string{noOutcome}, validResults...) {
 			if len(node.list(t, &apiv1.ListDecisionsRequest{Outcome: result}).Decisions) > 0 {
 				matching = append(matching, result)
 			}
@@ -128,15 +128,15 @@ func TestAuthorizationAndFindingAreKeptSeparately(t *testing.T) {
 	report("declined")
 	report("charged_back")
 	if after := node.list(t, &apiv1.ListDecisionsRequest{}).Decisions[0].Outcomes; len(after) != len(before) {
-		t.Errorf("%d outcomes, and %d after the last ones were reported again", len(before), len(after))
+		t.Errorf("repeating the latest outcomes changed the count from %d to %d", len(before), len(after))
 	}
 }
 
 func TestInvalidOutcomeIsRefused(t *testing.T) {
 	node := newTestNode(t, "n1")
-	id := node.recordAnswer(t, morning, "acme", "T-1", "allow")
-	node.recordAnswer(t, morning+maxPaymentAgeMillis, "acme", "T-2", "allow")
-	node.now = morning + maxPaymentAgeMillis + 1000
+	id := node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.recordAnswer(t, startTime+maxPaymentAgeMillis, "acme", "T-2", "allow")
+	node.now = startTime + maxPaymentAgeMillis + 1000
 	for name, c := range map[string]struct {
 		outcome   *apiv1.PaymentOutcome
 		want      string
@@ -146,13 +146,13 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		"no id":                     {&apiv1.PaymentOutcome{Result: "approved"}, "decision_id: give either", false},
 		"two ids":                   {&apiv1.PaymentOutcome{DecisionId: id, TransactionId: "T-1", Result: "approved"}, "decision_id: give either", false},
 		"an incomplete decision id": {&apiv1.PaymentOutcome{DecisionId: id[:8], Result: "approved"}, "decision id: ", false},
-		"a time in seconds":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: morning / 1000}, "at_ms: ", false},
+		"a time in seconds":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: startTime / 1000}, "at_ms: ", false},
 		"a time in the future":      {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: node.now + 2*dayMillis}, "at_ms: ", false},
 		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: holds a number of a person", false},
 		"a note of 256 bytes":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: strings.Repeat("x", 256)}, "note: has 256 bytes", false},
 		"an unknown payment":        {&apiv1.PaymentOutcome{TransactionId: "T-9", Result: "approved"}, `transaction_id: no answer about "T-9" is kept`, true},
 		"a payment that is too old": {&apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}, `transaction_id: no answer about "T-1" is kept`, true},
-		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(morning + 1000), Result: "approved"}, "decision_id: no answer of this id is kept", true},
+		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer of this id is kept", true},
 	} {
 		n, err := node.report(t, c.outcome)
 		_, isNotKept := errors.AsType[*NotKeptError](err)
@@ -165,9 +165,9 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 func TestCommonTransactionIDIsRefused(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(maxRecordsPerKey) {
-		node.recordAnswer(t, morning+i, "acme", "test", "allow")
+		node.recordAnswer(t, startTime+i, "acme", "test", "allow")
 	}
-	node.now = morning + dayMillis
+	node.now = startTime + dayMillis
 	if _, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "test", Result: "approved"}); err == nil || !strings.Contains(err.Error(), "does not identify a payment") {
 		t.Error(err)
 	}

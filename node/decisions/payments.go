@@ -9,25 +9,25 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// An outcome says how a payment has ended. identifiesPayment reports whether an outcome can be recorded
-// while another node does not answer. A transaction id alone is not enough for a fraud, because the other
-// node may have checked another payment with the same id. The fraud would then be recorded for the wrong
-// payee, and reported to the network.
+// identifiesPayment reports whether an outcome is specific enough to be recorded while another node
+// is unreachable. For a fraud, a transaction id alone is not enough, because the other node may
+// have checked a different payment with the same id. The fraud would then be attributed to the
+// wrong payee and reported to the network.
 func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 	return o.DecisionId != "" || apiv1.EndsAuthorization(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
 }
 
 func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }
 
-// FindAnswersOf returns the answers that an outcome is about. answers has all answers with the outcome's
-// transaction id. If these are about several payments, the outcome must also have the payment's
-// time or subjects.
+// FindAnswersOf picks the answers that an outcome refers to, from all answers with the outcome's
+// transaction id. If several payments share that id, the outcome must specify the payment's time or
+// subjects.
 func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
 	isContradicted := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, namesOther := d.Names(s); return namesOther })
+		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.Names(s); return hasOtherSubject })
 	}
-	isNamed := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { isNamed, _ := d.Names(s); return isNamed })
+	hasSubject := func(d *apiv1.Decision) bool {
+		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { hasSubject, _ := d.Names(s); return hasSubject })
 	}
 	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
 	switch {
@@ -36,13 +36,13 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 	case len(candidates) == len(answers) && apiv1.OnePayment(answers):
 		return answers, nil
 	}
-	selected := filterAnswers(candidates, isNamed)
+	selected := filterAnswers(candidates, hasSubject)
 	if hasPaymentTime(o) && (len(selected) == 0 || !apiv1.OnePayment(selected)) {
 		if len(selected) == 0 {
 			selected = candidates
 		}
 		if selected = filterAnswers(selected, newTimeFilter(o)); len(selected) == 0 {
-			return nil, fmt.Errorf("paid_from_ms: no answer about %q is from the time that was given for the payment; correct the time, or name the payer or payee", o.TransactionId)
+			return nil, fmt.Errorf("paid_from_ms: no answer about %q is from the time given for the payment; correct the time, or specify the payer or payee", o.TransactionId)
 		}
 	}
 	if len(selected) == 0 || !apiv1.OnePayment(selected) {
@@ -55,13 +55,13 @@ func filterAnswers(answers []*apiv1.Decision, matches func(*apiv1.Decision) bool
 	return slices.DeleteFunc(slices.Clone(answers), func(d *apiv1.Decision) bool { return !matches(d) })
 }
 
-// newTimeFilter returns a function that reports whether a payment was made or checked in the period
-// from PaidFromMs to PaidToMs of an outcome.
+// newTimeFilter returns a predicate that reports whether a payment was made or checked between
+// o.PaidFromMs and o.PaidToMs.
 func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
-	isWithin := func(at int64) bool { return at >= o.PaidFromMs && (o.PaidToMs == 0 || at < o.PaidToMs) }
+	isWithin := func(millis int64) bool { return millis >= o.PaidFromMs && (o.PaidToMs == 0 || millis < o.PaidToMs) }
 	return func(d *apiv1.Decision) bool {
-		paid := d.Payment.GetTimeMs()
-		return paid != 0 && isWithin(paid) || isWithin(d.AtMs)
+		paidAt := d.Payment.GetTimeMs()
+		return paidAt != 0 && isWithin(paidAt) || isWithin(d.AtMs)
 	}
 }
 
@@ -69,18 +69,18 @@ func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
 // one gRPC message. Most payments have one or two answers.
 const maxFoundAnswers = 20_000
 
-// FindPayments returns this node's answers with the given transaction ids. Other nodes need these answers
-// to notice that several payments have the same id.
-func (a *Archive) FindPayments(ctx context.Context, transactions []string, institution string) ([]*apiv1.FoundPayments, error) {
-	list, count := make([]*apiv1.FoundPayments, len(transactions)), 0
-	for i, transaction := range transactions {
+// FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
+// detect payments that share an id.
+func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, institution string) ([]*apiv1.FoundPayments, error) {
+	list, count := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
+	for i, transactionID := range transactionIDs {
 		list[i] = &apiv1.FoundPayments{}
-		answers, err := a.findByTransaction(ctx, transaction, institution)
+		answers, err := a.findByTransaction(ctx, transactionID, institution)
 		switch count += len(answers); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case err == nil && count > maxFoundAnswers:
-			err = errors.New("transaction_id: too many answers have the numbers of these payments; report fewer outcomes at once")
+			err = errors.New("transaction_id: too many answers match these transaction ids; report fewer outcomes at once")
 		}
 		if err != nil {
 			list[i].Error = err.Error()

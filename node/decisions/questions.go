@@ -11,26 +11,26 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// The hub can ask members questions about their past payments, for example what a new rule would have
-// changed. Each member stores the questions and its answers, so that people can read them.
+// The hub can ask members about their past payments, for example how a new rule would have treated
+// them. Each member stores these questions with its replies for later review.
 
-// questionKey is the key under which the log finds all questions.
+// questionKey is the index key of all questions.
 var questionKey = hashKey('q', "question")
 
-// NoteQuestion stores a question of the hub and its answer. It returns false if it could not store them.
+// NoteQuestion stores a question with its reply, and reports whether it succeeded.
 func (a *Archive) NoteQuestion(q *apiv1.AskedQuestion) bool {
-	record, err := packQuestion(q)
+	record, err := encodeQuestion(q)
 	return err == nil && a.logs.Questions.Append(q.AtMs, [2]uint64{questionKey}, record) && a.logs.Questions.Flush() == nil
 }
 
-// packQuestion encodes a question. It compresses a question that is too long for a record, because
-// the question has a very large rule set, or the answer has counts for thousands of rules.
-func packQuestion(q *apiv1.AskedQuestion) ([]byte, error) {
+// encodeQuestion encodes a question, and compresses it if it is too long for a record. That happens
+// with a very large rule set, or with counts for thousands of rules.
+func encodeQuestion(q *apiv1.AskedQuestion) ([]byte, error) {
 	plain, err := q.MarshalVT()
 	if err != nil || len(plain) < recordlog.MaxData {
 		return append([]byte{kindQuestion}, plain...), err
 	}
-	compressed := bytes.NewBuffer([]byte{kindLong})
+	compressed := bytes.NewBuffer([]byte{kindCompressedQuestion})
 	w, err := flate.NewWriter(compressed, flate.DefaultCompression)
 	if err == nil {
 		_, err = w.Write(plain)
@@ -47,11 +47,11 @@ const maxQuestionBytes = 64 << 20
 
 // readQuestion decodes a question. It returns nil for other records.
 func readQuestion(record []byte) *apiv1.AskedQuestion {
-	if len(record) == 0 || record[0] != kindQuestion && record[0] != kindLong {
+	if len(record) == 0 || record[0] != kindQuestion && record[0] != kindCompressedQuestion {
 		return nil
 	}
 	kind, data := record[0], record[1:]
-	if kind == kindLong {
+	if kind == kindCompressedQuestion {
 		var err error
 		if data, err = io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(data)), maxQuestionBytes)); err != nil {
 			return nil
@@ -64,7 +64,7 @@ func readQuestion(record []byte) *apiv1.AskedQuestion {
 	return q
 }
 
-// Questions returns at most limit questions since a time, the newest first.
+// Questions returns up to limit questions since the given time, newest first.
 func (a *Archive) Questions(ctx context.Context, since int64, limit int) (list []*apiv1.AskedQuestion, err error) {
 	err = a.logs.Questions.FindBetween(ctx, questionKey, since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
 		if q := readQuestion(record); q != nil {

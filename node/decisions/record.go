@@ -11,18 +11,17 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// The first byte of a record is its kind. A node ignores records of unknown kinds, because a later
-// version wrote them.
+// The first byte of a record is its kind. Unknown kinds come from newer releases and are ignored.
 const (
-	kindDecision = 'd' // a Decision without its outcomes
-	kindGap      = 'g' // a Gap: From, To and Count as varints
-	kindOutcome  = 'o' // a PaymentOutcome with its decision id and transaction id
-	kindQuestion = 'q' // an AskedQuestion
-	kindLong     = 'Q' // a long AskedQuestion, compressed with DEFLATE
+	kindDecision           = 'd' // a Decision without its outcomes
+	kindGap                = 'g' // a Gap: From, To and Count as varints
+	kindOutcome            = 'o' // a PaymentOutcome with its decision id and transaction id
+	kindQuestion           = 'q' // an AskedQuestion
+	kindCompressedQuestion = 'Q' // a long AskedQuestion, compressed with DEFLATE
 )
 
-// TransactionKey returns the key under which the log finds decisions with a transaction id. Two ids
-// can have the same key, so a lookup must compare the ids too. An empty id has the key zero.
+// TransactionKey returns the index key for a transaction id, or zero for an empty id. Keys can
+// collide, so a lookup must compare the ids too.
 func TransactionKey(id string) uint64 { return hashKey('t', id) }
 
 // NumberKey is like [TransactionKey], but also returns zero for placeholders such as "null", which do
@@ -34,13 +33,13 @@ func NumberKey(id string) uint64 {
 	return TransactionKey(id)
 }
 
-// Key returns the key under which the logs find a decision and its outcomes. Two ids can have the same
-// key, so a lookup must compare the ids too.
+// Key returns the index key of a decision and its outcomes. Keys can collide, so a lookup must
+// compare the ids too.
 func (id ID) Key() uint64 {
 	return mixBits(binary.BigEndian.Uint64(id[:8])*0x9e3779b97f4a7c15 ^ binary.BigEndian.Uint64(id[8:]))
 }
 
-// gapKey is the key under which a log finds all its gaps.
+// gapKey is the index key of all gaps.
 var gapKey = hashKey('g', "gap")
 
 func hashKey(kind byte, text string) uint64 {
@@ -54,7 +53,7 @@ func hashKey(kind byte, text string) uint64 {
 	return mixBits(h)
 }
 
-// mixBits makes each bit of a hash depend on all bits of h (the finalizer of splitmix64).
+// mixBits is the splitmix64 finalizer, except that it never returns zero.
 func mixBits(h uint64) uint64 {
 	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
 	h = (h ^ h>>27) * 0x94d049bb133111eb
@@ -73,7 +72,7 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	return d, nil
 }
 
-// Gap has the number of answers that are missing in a log between two times.
+// Gap counts the answers that could not be stored between From and To.
 type Gap struct {
 	From, To int64 // Unix ms
 	Count    uint64
@@ -96,7 +95,7 @@ func ReadGap(record []byte) (gap Gap, isGap bool, err error) {
 	return Gap{int64(numbers[0]), int64(numbers[1]), numbers[2]}, true, nil
 }
 
-func (g Gap) append(to []byte) []byte {
-	to = protowire.AppendVarint(append(to, kindGap), uint64(g.From))
-	return protowire.AppendVarint(protowire.AppendVarint(to, uint64(g.To)), g.Count)
+func (g Gap) append(dst []byte) []byte {
+	dst = protowire.AppendVarint(append(dst, kindGap), uint64(g.From))
+	return protowire.AppendVarint(protowire.AppendVarint(dst, uint64(g.To)), g.Count)
 }

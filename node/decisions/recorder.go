@@ -13,89 +13,90 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Recorder sets the ids of answers and writes the answers to the logs. Each goroutine that answers
-// checks needs a separate [Turn].
+// Recorder assigns ids to answers and writes the answers to the logs. It samples answers with the
+// advice allow, and stores all others. Each goroutine that answers checks needs its own [Turn].
 type Recorder struct {
 	node      NodePart
 	logs      *Logs // nil if this node keeps no decisions
-	grantTime int64 // ns in which grantSize answers of allow can be stored
+	grantTime int64 // ns of the rate limit that one grant uses up
 
-	// The fields below change often. They must not be in the same cache line as the fields above, which
-	// every answer reads.
+	// The padding keeps the frequently written fields below off the cache line of the read-only
+	// fields above.
 	_          [64]byte
 	lastNumber atomic.Uint64 // the highest number that a Turn has reserved
-	// reservedUntil limits the number of answers of allow that are stored in a second. It is a time in
-	// Unix nanoseconds. Each reservation of grantSize answers adds grantTime to it. A reservation fails
-	// if this would lead to a time in the future.
+	// reservedUntil implements the rate limit for allow answers. It is a Unix time in nanoseconds.
+	// Each grant advances it by grantTime, and a grant is denied if that would move it into the
+	// future.
 	reservedUntil   atomic.Int64
-	leftOutSinceGap atomic.Uint64 // answers of allow that were not stored, since the last Gap
-	leftOutInAll    atomic.Uint64 // all answers of allow that were not stored
+	leftOutSinceGap atomic.Uint64 // allow answers skipped since the last Gap
+	leftOutTotal    atomic.Uint64 // allow answers skipped in total
 }
 
-// NewRecorder returns a recorder for a node. If logs is nil, the recorder only sets ids. It stores at
-// most allowedPerSecond answers of allow a second, because storing more would slow down the checks.
+// NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. It
+// stores at most allowedPerSecond allow answers per second, because storing more would slow down
+// the checks.
 func NewRecorder(node NodePart, logs *Logs, allowedPerSecond int) *Recorder {
 	r := &Recorder{node: node, logs: logs, grantTime: int64(grantSize * time.Second / time.Duration(max(1, allowedPerSecond)))}
 	r.lastNumber.Store(rand.Uint64())
 	return r
 }
 
-// Keeps reports whether the recorder stores (keeps) answers.
+// Keeps reports whether the recorder stores answers.
 func (r *Recorder) Keeps() bool { return r.logs != nil }
 
-// Turn has the data that a [Recorder] needs for the answers to one request, which can contain many
-// checks. The next request of the same goroutine can use the same Turn.
+// Turn is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
+// reuse its Turn for the next request.
 type Turn struct {
 	now         time.Time
-	at          int64  // now in Unix ms; 0 until an answer has an id
-	text        IDText // the newest id
-	number      uint64 // the number in text
-	numbersLeft int    // reserved numbers that are not used yet
-	allowedLeft int    // reserved answers of allow that are not stored yet
-	isOverLimit bool   // no more answers of allow may be stored for this request
-	leftOut     uint64 // answers of allow that were not stored
+	nowMillis   int64  // now in Unix ms; 0 until an answer has an id
+	idText      IDText // the newest id
+	number      uint64 // the counter in that id
+	numbersLeft int    // reserved counter values not yet used
+	allowedLeft int    // allow answers that the current grant still covers
+	isOverLimit bool   // the rate limit was hit during this request
+	leftOut     uint64 // allow answers skipped
 	encoder     encoder
 }
 
-// A Turn reserves grantSize numbers for ids at a time, and permission to store grantSize answers of
-// allow. All processors share the counters, so they would slow each other down if they reserved numbers
-// one by one.
+// grantSize is how many id counter values, or how many allow answers, a Turn reserves at once.
+// Reserving in batches avoids contention on the shared atomics.
 const grantSize = 64
 
 // Begin must be called before the first answer to a request. now is the time of all its answers.
-func (t *Turn) Begin(now time.Time) { t.now, t.at, t.isOverLimit = now, 0, false }
+func (t *Turn) Begin(now time.Time) { t.now, t.nowMillis, t.isOverLimit = now, 0, false }
 
-// IDText is the memory for the text of an id. It must not change while the answer with this id is used.
+// IDText is the buffer for an id's text. It must not change while the answer with that id is in
+// use.
 type IDText [32]byte
 
-// Name gives an answer its id. It writes the text of the id to buffer.
+// Name assigns an id to answer. The id's string points into buffer.
 func (r *Recorder) Name(t *Turn, answer *apiv1.CheckResponse, buffer *IDText) {
-	if t.number++; t.numbersLeft == 0 || t.at == 0 || t.number&0xff == 0 {
+	if t.number++; t.numbersLeft == 0 || t.nowMillis == 0 || t.number&0xff == 0 {
 		t.formatID(r)
 	}
 	t.numbersLeft--
 	const digits = "0123456789abcdef"
-	t.text[30], t.text[31] = digits[t.number>>4&0xf], digits[t.number&0xf]
-	*buffer = t.text
+	t.idText[30], t.idText[31] = digits[t.number>>4&0xf], digits[t.number&0xf]
+	*buffer = t.idText
 	answer.DecisionId = unsafe.String(&buffer[0], len(buffer)) // see IDText
 }
 
-// formatID writes a complete id to t.text. For the next answers, Name changes only the last two digits.
+// formatID writes a complete id to t.text. For subsequent answers, Name updates only the last two
+// digits.
 func (t *Turn) formatID(r *Recorder) {
 	if t.numbersLeft == 0 {
 		t.numbersLeft, t.number = grantSize, r.lastNumber.Add(grantSize)-grantSize
 	}
-	t.at = t.now.UnixMilli()
+	t.nowMillis = t.now.UnixMilli()
 	var id ID
 	binary.BigEndian.PutUint64(id[8:], t.number)
-	binary.BigEndian.PutUint16(id[:2], uint16(t.at>>32))
-	binary.BigEndian.PutUint32(id[2:6], uint32(t.at))
+	binary.BigEndian.PutUint16(id[:2], uint16(t.nowMillis>>32))
+	binary.BigEndian.PutUint32(id[2:6], uint32(t.nowMillis))
 	copy(id[6:10], r.node[:])
-	hex.Encode(t.text[:], id[:])
+	hex.Encode(t.idText[:], id[:])
 }
 
-// Keep stores an answer. It writes the answer and its query to the log for answers of allow or to the
-// log for stricter answers. Name must have set the id of the answer.
+// Keep stores an answer with its query, in the log that isAllowed selects. Call Name first.
 func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
 	if r.logs == nil {
 		return
@@ -109,14 +110,14 @@ func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answ
 	}
 	var id ID
 	if _, err := hex.Decode(id[:], unsafe.Slice(unsafe.StringData(answer.DecisionId), len(answer.DecisionId))); err != nil {
-		return // cannot happen, because Name has written the id
+		return // unreachable: Name wrote a valid id
 	}
 	t.encoder.data = append(t.encoder.data[:0], kindDecision)
 	t.encoder.writeDecision(caller, q, answer)
-	log.Append(t.at, [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}, t.encoder.data)
+	log.Append(t.nowMillis, [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}, t.encoder.data)
 }
 
-// reserve reports whether the limit allows one more answer of allow to be stored.
+// reserve reports whether the rate limit permits storing one more allow answer.
 func (r *Recorder) reserve(t *Turn) bool {
 	if t.allowedLeft > 0 {
 		t.allowedLeft--
@@ -144,7 +145,7 @@ func (r *Recorder) reserve(t *Turn) bool {
 func (r *Recorder) End(t *Turn) {
 	if t.leftOut > 0 {
 		r.leftOutSinceGap.Add(t.leftOut)
-		r.leftOutInAll.Add(t.leftOut)
+		r.leftOutTotal.Add(t.leftOut)
 		t.leftOut = 0
 	}
 }

@@ -21,7 +21,7 @@ const allowedPerSecond = 20_000
 
 var nodeID = risk.ID{0xde, 0xad, 0xbe, 0xef}
 
-// startLogs returns running logs in a directory of the test.
+// startLogs opens and runs logs in a temporary directory.
 func startLogs(tb testing.TB) *Logs {
 	tb.Helper()
 	logs, err := Open(tb.TempDir(), Options{Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Keep: 365 * 24 * time.Hour, Bytes: 1 << 30, Now: time.Now})
@@ -81,13 +81,13 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
 	var turn Turn
 	var buffer IDText
-	at := time.UnixMilli(1_790_000_000_123)
-	turn.Begin(at)
+	now := time.UnixMilli(1_790_000_000_123)
+	turn.Begin(now)
 	r.Name(&turn, answer, &buffer)
 	r.Keep(&turn, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
 	r.End(&turn)
 	id, err := ParseID(answer.DecisionId)
-	if err != nil || id.Time() != at.UnixMilli() || id.Node() != PartOf(nodeID) {
+	if err != nil || id.Time() != now.UnixMilli() || id.Node() != PartOf(nodeID) {
 		t.Fatalf("id %s: %v", answer.DecisionId, err)
 	}
 	want := &apiv1.Decision{
@@ -132,17 +132,18 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 	}
 }
 
-// In one second, only a limited number of answers of allow is stored, but all stricter answers.
+// Answers with the advice allow are rate limited, and the skipped ones are counted. Stricter
+// answers are all stored.
 func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
 	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
 	var turn Turn
 	now := time.Now()
-	const answers = 50_000 // answers of each kind, in one second
-	for i := range answers {
+	const answerCount = 50_000 // answers of each kind, in one second
+	for i := range answerCount {
 		var buffer IDText
-		turn.Begin(now.Add(time.Duration(i) * time.Second / answers))
+		turn.Begin(now.Add(time.Duration(i) * time.Second / answerCount))
 		r.Name(&turn, answer, &buffer)
 		r.Keep(&turn, &identity.Identity{}, q, answer, true)
 		r.Name(&turn, answer, &buffer)
@@ -158,10 +159,10 @@ func TestAnswersThatWereNotStoredAreCounted(t *testing.T) {
 	if err := errors.Join(logs.Allowed.Flush(), logs.Advised.Flush()); err != nil {
 		t.Fatal(err)
 	}
-	if stored := logs.Allowed.Stats().Records; uint64(stored)+leftOut != answers || leftOut < answers-2*allowedPerSecond || leftOut > answers-allowedPerSecond {
+	if stored := logs.Allowed.Stats().Records; uint64(stored)+leftOut != answerCount || leftOut < answerCount-2*allowedPerSecond || leftOut > answerCount-allowedPerSecond {
 		t.Errorf("%d answers of allow stored, %d left out", stored, leftOut)
 	}
-	if s := logs.Advised.Stats(); s.Records != answers || s.Lost != 0 {
+	if s := logs.Advised.Stats(); s.Records != answerCount || s.Lost != 0 {
 		t.Errorf("answers above allow: %+v", s)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -189,7 +190,7 @@ func BenchmarkKeep(b *testing.B) {
 	logs := startLogs(b)
 	q, answer := newAnsweredQuery(b)
 	r := NewRecorder(PartOf(nodeID), logs, allowedPerSecond)
-	for name, allowed := range map[string]bool{"answers of allow, of which few are stored": true, "answers of deny, which are all stored": false} {
+	for name, allowed := range map[string]bool{"allow, rate limited": true, "deny, all stored": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			var turn Turn

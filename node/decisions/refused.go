@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// WalkAdvised is like [Archive.Walk], but reads only answers stricter than allow, and does not call w.More. It returns
-// the time of the oldest answer that it has passed to w.See, or w.To if there was none.
+// WalkAdvised is like [Archive.Walk], but reads only answers stricter than allow, and does not call
+// w.More. It returns the time of the oldest answer passed to w.See, or w.To if there was none.
 func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err error) {
 	since = w.To
 	err = a.walkLog(ctx, w, a.logs.Advised, nil, func(d *apiv1.Decision) error {
@@ -21,32 +21,32 @@ func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err er
 	return since, err
 }
 
-// WalkIdentified is like [Archive.WalkAdvised], but reads only answers for payers that were identified before. Most of
-// these answers are of allow.
+// WalkIdentified is like [Archive.WalkAdvised], but reads only answers for payers who had passed an
+// identity check. Most of these have the advice allow.
 func (a *Archive) WalkIdentified(ctx context.Context, w *Walk) error {
 	reason := []byte(risk.ReasonIdentity)
 	return cmp.Or(a.walkLog(ctx, w, a.logs.Allowed, reason, w.See), a.walkLog(ctx, w, a.logs.Advised, reason, w.See))
 }
 
-// walkLog calls visit for the institution's answers in a log, the newest first. It leaves out records that do not
-// contain the given text.
-func (a *Archive) walkLog(ctx context.Context, w *Walk, log *recordlog.Log, text []byte, visit func(*apiv1.Decision) error) error {
-	name := []byte(w.Institution)
-	var failed error
+// walkLog calls visit for the institution's answers in a log, newest first. It skips records that
+// do not contain substring.
+func (a *Archive) walkLog(ctx context.Context, w *Walk, log *recordlog.Log, substring []byte, visit func(*apiv1.Decision) error) error {
+	institution := []byte(w.Institution)
+	var visitErr error
 	err := log.Scan(ctx, w.From, w.To, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-		if len(record) == 0 || record[0] != kindDecision || !bytes.Contains(record, text) {
+		if len(record) == 0 || record[0] != kindDecision || !bytes.Contains(record, substring) {
 			return true
 		}
 		var d *apiv1.Decision
-		if bytes.Contains(record, name) {
+		if bytes.Contains(record, institution) {
 			d = a.decodeDecision(record)
 		}
 		if d.GetInstitution() != w.Institution {
-			w.shared = true // the log also has answers to other institutions
+			w.sawOtherInstitution = true
 			return true
 		}
-		failed = visit(d)
-		return failed == nil
+		visitErr = visit(d)
+		return visitErr == nil
 	})
-	return cmp.Or(failed, err)
+	return cmp.Or(visitErr, err)
 }

@@ -6,33 +6,33 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Stats has the size and age of the stored answers, and the number of missing answers.
+// Stats describes the size and age of the stored answers, and counts the missing ones.
 type Stats struct {
 	Bytes   int64
 	Allowed StoredAge
 	Advised StoredAge // answers stricter than allow
-	LeftOut uint64    // missing answers of allow
-	Lost    uint64    // missing other answers, and outcomes
+	LeftOut uint64    // allow answers that were not stored
+	Lost    uint64    // stricter answers and outcomes that were not stored
 
 	// Deprecated: Reach is Advised.Now.
 	Reach time.Duration
 }
 
-// StoredAge says how far back the stored answers of a log reach.
+// StoredAge describes how far back a log reaches.
 type StoredAge struct {
 	Now time.Duration // age of the oldest answer
-	// Expected is the highest value that Now will have if the node continues to answer as many checks
-	// as before. The setting for the storage time limits it, and so does the disk space.
+	// Expected is the value at which Now will level off under the current load. It is limited by
+	// both the retention period and the disk quota.
 	Expected time.Duration
 }
 
-// minTimeForEstimate is the age that a log must have before its growth can be estimated. It is a day,
-// because some hours of a day are busier than others.
+// minTimeForEstimate is how old a log must be before its growth is extrapolated. A full day evens
+// out busy and quiet hours.
 const minTimeForEstimate = 24 * time.Hour
 
 // Stats returns the current numbers. It may be called at any time.
 func (r *Recorder) Stats(now time.Time) Stats {
-	s := Stats{LeftOut: r.leftOutInAll.Load()}
+	s := Stats{LeftOut: r.leftOutTotal.Load()}
 	if r.logs == nil {
 		return s
 	}

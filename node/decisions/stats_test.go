@@ -17,7 +17,7 @@ const hour = int64(3_600_000)
 // newSmallNode returns a node with little disk space, and a recorder for its statistics.
 func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 	t.Helper()
-	node := &testNode{now: morning, idPart: NodePart([]byte("n1------"))}
+	node := &testNode{now: startTime, idPart: NodePart([]byte("n1------"))}
 	logs, err := Open(t.TempDir(), Options{Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Keep: 180 * 24 * time.Hour, Bytes: 64 << 20,
 		Now: func() time.Time { return time.UnixMilli(node.now) }})
 	if err != nil {
@@ -32,7 +32,7 @@ func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 	return node, NewRecorder(PartOf(risk.ID{1}), logs, allowedPerSecond)
 }
 
-// recordAnswers stores answers of 10,000 bytes for some hours.
+// recordAnswers stores perHour answers of 10,000 bytes in each of the next hours.
 func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice string) {
 	t.Helper()
 	for range hours {
@@ -48,8 +48,8 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 	}
 }
 
-// Answers of allow fill the disk space, so they are removed earlier than the few stricter answers.
-// Lists and statistics must show the age of both.
+// Allow answers fill their quota, so they are removed sooner than the few stricter answers. Lists
+// and statistics must show the age of each log.
 func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	node, recorder := newSmallNode(t)
 	node.recordAnswers(t, 1, 10, "deny")
@@ -63,14 +63,14 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	if stats.Allowed.Now > 13*time.Hour || stats.Allowed.Expected < stats.Allowed.Now*3/4 || stats.Allowed.Expected > stats.Allowed.Now {
 		t.Errorf("answers of allow: %+v", stats.Allowed)
 	}
-	// Answers of allow use half of the space, and most of the space that the other records do not need.
+	// Allow answers use their half of the quota, plus most of what the other logs leave unused.
 	if stats.Bytes < 64<<20*3/4 || stats.Bytes > 64<<20 {
 		t.Errorf("%d bytes of %d are in use", stats.Bytes, 64<<20)
 	}
 
 	page := node.list(t, &apiv1.ListDecisionsRequest{})
-	if since := node.now - page.AllowedFromMs; since != stats.Allowed.Now.Milliseconds() || page.AdvisedFromMs != 0 {
-		t.Errorf("a list has answers of allow for %d ms, and other answers since %d", since, page.AdvisedFromMs)
+	if age := node.now - page.AllowedFromMs; age != stats.Allowed.Now.Milliseconds() || page.AdvisedFromMs != 0 {
+		t.Errorf("a list has answers of allow for %d ms, and other answers since %d", age, page.AdvisedFromMs)
 	}
 	if page := node.list(t, &apiv1.ListDecisionsRequest{Advice: "deny"}); page.KeptFromMs != 0 || page.AllowedFromMs != 0 {
 		t.Errorf("a list of denied payments has the age of other answers: %v", page)
@@ -80,7 +80,7 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 		t.Errorf("a removed answer: %v; want %q", err, want)
 	}
 
-	node.recordAnswers(t, 1, 2_000, "deny") // 20 MB of stricter answers, which need their space now
+	node.recordAnswers(t, 1, 2_000, "deny") // 20 MB of stricter answers reclaim their space
 	node.recordAnswers(t, 1, 1, "allow")
 	after := recorder.Stats(time.UnixMilli(node.now))
 	if after.Bytes > 64<<20 || after.Allowed.Now >= stats.Allowed.Now || after.Advised.Now != 33*time.Hour {
@@ -88,8 +88,8 @@ func TestAgeOfAllowedAnswersIsShownSeparately(t *testing.T) {
 	}
 }
 
-// The node warns if answers will be removed too early. So the expected age must not be too low when a
-// node has just started, and after a day it must show that the disk space is not enough.
+// The node warns if the expected age is too low. So the estimate must not be low just after
+// startup, but after a day it must reflect the small disk quota.
 func TestStatsEstimateAgeOfOldestAnswer(t *testing.T) {
 	node, recorder := newSmallNode(t)
 	node.recordAnswers(t, 2, 50, "allow") // 1 MB

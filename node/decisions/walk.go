@@ -10,33 +10,33 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// Walk says which answers [Archive.Walk] reads: all answers to an institution between two times.
+// Walk specifies the stored answers that [Archive.Walk] reads: those to one institution in a time
+// range.
 type Walk struct {
 	Institution string
 	From, To    int64 // Unix ms: From <= time < To
-	// See is called for each decision, nearly in order, the newest first. The decisions do not say how
-	// the payments ended.
+	// See is called for each decision, roughly newest first. The decisions' Outcomes are not filled
+	// in.
 	See func(*apiv1.Decision) error
-	// More is called repeatedly, when all answers since a time were read. If it returns false, the
-	// walk ends.
+	// More is called periodically, once all answers back to since have been read. If it returns
+	// false, the walk ends.
 	More func(since int64) bool
 
-	shared bool // the walk has also met answers to other institutions
+	sawOtherInstitution bool // set once the walk meets another institution's answer
 }
 
 const (
-	// A walk reads one short period (stretch) after the other, and can end only between two stretches.
-	// firstStretchMillis is the length of the first stretch in milliseconds.
+	// A walk proceeds in short time stretches, and can end only between two of them.
+	// firstStretchMillis is the length of the first stretch.
 	firstStretchMillis = int64(10_000)
-	// maxStretchRecords is the maximum number of records in a stretch. It is low, because a trial of
-	// thousands of rules takes 100 microseconds for each decision. Only a stretch of a single
-	// millisecond can have more records.
+	// maxStretchRecords is the maximum number of records in a stretch, unless the stretch is a
+	// single millisecond. It is low because evaluating thousands of rules takes 100 microseconds
+	// per decision.
 	maxStretchRecords = 10_000
 )
 
-// Enter waits until no other walk is running. Only one walk is allowed at a time, because the caller
-// of a walk can collect data about a million payments. The caller must call leave when it has released
-// this data.
+// Enter waits until no other walk is running. Walks are serialised because each caller may collect
+// data on a million payments. Call leave after releasing that data.
 func (a *Archive) Enter(ctx context.Context) (leave func(), err error) {
 	select {
 	case a.walks <- struct{}{}:
@@ -46,15 +46,15 @@ func (a *Archive) Enter(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. It returns the time since which it has read all
-// stored answers. This time is w.From, or the time of the oldest answer if w.From is zero. If w.More
-// has ended the walk, the time is later.
+// Walk calls w.See for the answers that w selects. It returns the time back to which it read all
+// stored answers. For a complete walk that is w.From, or the time of the oldest answer if w.From is
+// zero. It is later if w.More ended the walk.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestKept()
-	since = min(w.To, a.now()+dayMillis) // answers are later than now if the clock was set back
-	name := []byte(w.Institution)
+	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
+	institution := []byte(w.Institution)
 	for width := firstStretchMillis; since > max(w.From, oldest); {
-		from, records := max(w.From, oldest, since-width), 0
+		from, recordCount := max(w.From, oldest, since-width), 0
 		for since-from > 1 && a.hasTooManyRecords(ctx, from, since) {
 			from = since - (since-from)/2
 		}
@@ -62,15 +62,15 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 		for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 			var visitErr error
 			err := log.Scan(ctx, from, since, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-				records++
+				recordCount++
 				var d *apiv1.Decision
-				if bytes.Contains(record, name) {
+				if bytes.Contains(record, institution) {
 					d = a.decodeDecision(record)
 				}
 				if d != nil && d.Institution == w.Institution {
 					visitErr = w.See(d)
 				} else {
-					w.shared = w.shared || len(record) > 0 && record[0] == kindDecision
+					w.sawOtherInstitution = w.sawOtherInstitution || len(record) > 0 && record[0] == kindDecision
 				}
 				return visitErr == nil
 			})
@@ -81,7 +81,7 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 		if since = from; !w.More(since) {
 			return since, nil
 		}
-		if records < maxStretchRecords/2 {
+		if recordCount < maxStretchRecords/2 {
 			width = min(2*width, dayMillis)
 		}
 	}
@@ -91,18 +91,18 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	return w.From, nil
 }
 
-// hasTooManyRecords reports whether there are too many records between two times for one stretch. It
-// counts the records without decoding them, which is 20 times as fast.
+// hasTooManyRecords reports whether [from, to) holds more than maxStretchRecords. It counts without
+// decoding, which is 20 times as fast.
 func (a *Archive) hasTooManyRecords(ctx context.Context, from, to int64) bool {
-	records := 0
+	recordCount := 0
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
-		// An error is ignored here, because Walk gets it when it reads the records.
+		// Walk will report the same error when it reads the records.
 		_ = log.Scan(ctx, from, to, 0, func(recordlog.Position, int64, []byte) bool {
-			records++
-			return records <= maxStretchRecords
+			recordCount++
+			return recordCount <= maxStretchRecords
 		})
 	}
-	return records > maxStretchRecords
+	return recordCount > maxStretchRecords
 }
 
 // oldestKept returns the time of the oldest answer, or math.MaxInt64 if there is none.
@@ -127,13 +127,13 @@ func (a *Archive) LeftOut(ctx context.Context, from, to int64) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	others, err := a.countMissing(ctx, a.logs.Advised, from, to)
-	return allowed + others, err
+	advised, err := a.countMissing(ctx, a.logs.Advised, from, to)
+	return allowed + advised, err
 }
 
-// Outcomes calls visit for each outcome for which isWanted returns true, beginning with the outcome
-// that was recorded last. Outcomes stops when hasTime returns false. It must be called after
-// [Archive.Walk], and isWanted must accept only outcomes of payments that this walk has read.
+// Outcomes calls visit for each outcome that isWanted accepts, most recently recorded first. It
+// stops when hasTime returns false. Call it after [Archive.Walk] with the same w. isWanted must
+// accept only outcomes of payments that the walk read.
 func (a *Archive) Outcomes(ctx context.Context, w *Walk, hasTime func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
 	var lookupErr error
 	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
@@ -144,7 +144,7 @@ func (a *Archive) Outcomes(ctx context.Context, w *Walk, hasTime func() bool, is
 		if o == nil || !isWanted(o) {
 			return true
 		}
-		if w.shared { // skip outcomes of other institutions
+		if w.sawOtherInstitution { // skip outcomes of other institutions
 			id, err := ParseID(o.DecisionId)
 			if err != nil {
 				return true

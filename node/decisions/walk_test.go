@@ -10,8 +10,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// walkTransactions returns the transaction ids that a walk reads, and the result of the walk. The walk
-// ends when isDone returns true.
+// walkTransactions walks until isDone returns true. It returns the transaction ids that it saw,
+// sorted, and the result of Walk.
 func (node *testNode) walkTransactions(t *testing.T, from int64, isDone func(since int64) bool) (seen []string, since int64) {
 	t.Helper()
 	w := &Walk{Institution: "acme", From: from, To: node.now + 1, More: func(since int64) bool { return !isDone(since) },
@@ -26,59 +26,59 @@ func (node *testNode) walkTransactions(t *testing.T, from int64, isDone func(sin
 
 func TestWalkVisitsEachAnswerOnce(t *testing.T) {
 	node := newTestNode(t, "n1")
-	var all []string
+	var wantIDs []string
 	var times []int64
 	rapid.Check(t, func(rt *rapid.T) { // some payments are hours apart, others only milliseconds
 		node.now += rapid.SampledFrom([]int64{0, 1, 900, 50_000, 9_000_000}).Draw(rt, "gap")
 		advice := rapid.SampledFrom([]string{"allow", "deny"}).Draw(rt, "advice")
-		name := fmt.Sprintf("T-%04d", len(all))
-		node.recordAnswer(t, node.now, "acme", name, advice)
+		transactionID := fmt.Sprintf("T-%04d", len(wantIDs))
+		node.recordAnswer(t, node.now, "acme", transactionID, advice)
 		node.recordAnswer(t, node.now, "beta", "other-institution", advice)
-		all, times = append(all, name), append(times, node.now)
+		wantIDs, times = append(wantIDs, transactionID), append(times, node.now)
 	})
 	isNeverDone := func(int64) bool { return false }
-	if seen, since := node.walkTransactions(t, 0, isNeverDone); !slices.Equal(seen, all) || since != times[0] {
-		t.Errorf("%d of %d answers were read, since %d", len(seen), len(all), since-times[0])
+	if seen, since := node.walkTransactions(t, 0, isNeverDone); !slices.Equal(seen, wantIDs) || since != times[0] {
+		t.Errorf("%d of %d answers were read, since %d", len(seen), len(wantIDs), since-times[0])
 	}
 	for i, from := range times {
 		first, _ := slices.BinarySearch(times, from)
-		if seen, since := node.walkTransactions(t, from, isNeverDone); !slices.Equal(seen, all[first:]) || since != from {
+		if seen, since := node.walkTransactions(t, from, isNeverDone); !slices.Equal(seen, wantIDs[first:]) || since != from {
 			t.Fatalf("from answer %d on: %d answers, since %d", i, len(seen), since-from)
 		}
 	}
 	// If More ends a walk early, the walk must still have read all answers since the returned time.
 	for stretches := range 5 {
 		seen, since := node.walkTransactions(t, 0, func(int64) bool { stretches--; return stretches < 0 })
-		if first, _ := slices.BinarySearch(times, since); !slices.Equal(seen, all[first:]) {
-			t.Errorf("since %d there are %d answers, and %d were read", since, len(all)-first, len(seen))
+		if first, _ := slices.BinarySearch(times, since); !slices.Equal(seen, wantIDs[first:]) {
+			t.Errorf("since %d there are %d answers, and %d were read", since, len(wantIDs)-first, len(seen))
 		}
 	}
 }
 
-// A trial has only some seconds for its walk, and its rules can be slow. So the walk must be able to
-// end even before it has read all answers of a busy second.
+// A rule trial has only a few seconds, and its rules can be slow. So a walk must be able to stop
+// partway through a busy second.
 func TestWalkCanEndWithinBusySecond(t *testing.T) {
 	node := newTestNode(t, "n1")
-	const answers = 4 * maxStretchRecords
-	for i := range answers {
+	const answerCount = 4 * maxStretchRecords
+	for i := range answerCount {
 		node.recordAnswer(t, node.now+int64(i)/40, "acme", "T", "allow")
 	}
-	node.now += answers / 40
+	node.now += answerCount / 40
 	seen, since := node.walkTransactions(t, 0, func(int64) bool { return true })
-	if len(seen) == 0 || len(seen) > maxStretchRecords || since <= morning {
-		t.Errorf("%d of %d answers were read before the walk could end", len(seen), answers)
+	if len(seen) == 0 || len(seen) > maxStretchRecords || since <= startTime {
+		t.Errorf("%d of %d answers were read before the walk could end", len(seen), answerCount)
 	}
-	if seen, _ := node.walkTransactions(t, 0, func(int64) bool { return false }); len(seen) != answers {
-		t.Errorf("%d of %d answers were read", len(seen), answers)
+	if seen, _ := node.walkTransactions(t, 0, func(int64) bool { return false }); len(seen) != answerCount {
+		t.Errorf("%d of %d answers were read", len(seen), answerCount)
 	}
 }
 
 // One node may serve two institutions that use the same transaction ids.
 func TestWalkIgnoresOutcomesOfOtherInstitutions(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, morning, "acme", "T-1", "deny")
-	node.recordAnswer(t, morning, "beta", "T-1", "deny")
-	node.now = morning + 1000
+	node.recordAnswer(t, startTime, "acme", "T-1", "deny")
+	node.recordAnswer(t, startTime, "beta", "T-1", "deny")
+	node.now = startTime + 1000
 	for institution, result := range map[string]string{"acme": "approved", "beta": "confirmed_fraud"} {
 		if results, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: result}}, institution); err != nil || results[0].Decisions != 1 {
 			t.Fatal(results, err)

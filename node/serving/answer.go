@@ -19,11 +19,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// ErrNoState is the error of a node without data. Its network is not founded yet, or its data is being rebuilt. The
-// caller can ask another node.
+// ErrNoState is returned by a node that has no data, because its network has not been founded yet
+// or its data is being rebuilt. The caller can try another node.
 var ErrNoState = status.Error(codes.Unavailable, check.ErrEmpty.Error())
 
-// Answer answers a check that another part of this process has asked for.
+// Answer answers a check for an in-process caller.
 func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (*apiv1.CheckResponse, error) {
 	request, err := req.MarshalVT()
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller id
 	return &response.message, nil
 }
 
-// answer answers one check. The bytes of the request must not change until answer returns.
+// answer answers one encoded check request. request must not be modified until answer returns.
 func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []byte, response *reply) error {
 	decoded := &scratch.decoded
 	if err := s.decodeRequest(decoded, request); err != nil {
@@ -69,10 +69,11 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		} else if err != nil {
 			return status.Error(codes.InvalidArgument, err.Error())
 		}
-		// Listings are found by tokens (keyed hashes of identifiers). An address or a domain has several tokens, one
-		// for each length of a prefix or parent domain (scope) that is listed anywhere. If a new listing needs another
-		// scope or key, s.keys has it before s.checker has the listing. So if the keys are complete and the scopes are
-		// still the same after the check, the query had a token for every listing. Otherwise check again.
+		// Listings are looked up by tokens, which are keyed hashes of identifiers. An IP address or
+		// a domain needs one token per scope, that is, per prefix length or parent domain level in
+		// use. s.keys learns of a new scope or key before s.checker gets the listing that needs it.
+		// So if no key is missing and the scopes did not change during the check, the query had all
+		// necessary tokens. Otherwise, retry.
 		if err := s.keys.Missing(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
@@ -87,8 +88,8 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
 	response.message.Unenforced = s.config.Stage.Unenforced()
-	if f := scratch.query.Foreign; f != nil {
-		response.message.OtherInstitution = foreignMessage(s.config.Institution, f)
+	if foreign := scratch.query.Foreign; foreign != nil {
+		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
 	s.recordDecision(scratch, response)
 	wire.AddChinese(&response.message)
@@ -104,7 +105,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	if err := s.config.Stage.validatePurpose(decoded.payment.Purpose); err != nil {
 		return wire.Refuse(codes.PermissionDenied, err)
 	}
-	// The methods Nobody and Products of Keys read the identifiers from q.Origin.
+	// Keys.Nobody and Keys.Products read the raw identifiers through q.Origin.
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution = scratch.caller.Institution
@@ -114,9 +115,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	var unread unreadSubjects
 	for i := range decoded.subjects {
 		subject := &decoded.subjects[i]
-		tokens, err := s.tokensOf(scratch, subject, keys)
+		tokens, err := s.subjectTokens(scratch, subject, keys)
 		if err != nil {
-			if _, refused := status.FromError(err); refused {
+			if _, hasStatus := status.FromError(err); hasStatus {
 				return err
 			}
 			s.noteUnread(q, &unread, i, subject.kind, err)
@@ -136,10 +137,11 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 
 var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; give the identifier or its tokens")
 
-// tokensOf returns the tokens of a subject. The request has these tokens, or has the identifier from which tokensOf
-// makes them. If only the identifier is wrong, the error has no gRPC status. A wrong identifier can still have a
-// token, because an earlier release made tokens of some identifiers that are refused today.
-func (s *Service) tokensOf(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.Asked, error) {
+// subjectTokens returns a subject's tokens, either from the request or computed from its
+// identifier. An error without a gRPC status means that only the identifier is invalid. Tokens can
+// accompany such an error, because earlier releases listed some identifiers that are rejected
+// today.
+func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.Asked, error) {
 	decoded := &scratch.decoded
 	switch {
 	case subject.unreadable:
@@ -153,10 +155,10 @@ func (s *Service) tokensOf(scratch *checkScratch, subject *requestSubject, keys 
 			}
 			scratch.mayUseRaw = true
 		}
-		first := len(scratch.tokens)
+		start := len(scratch.tokens)
 		var err error
 		scratch.tokens, err = keys.Ring.Ask(scratch.tokens, subject.kind, subject.value, keys.Scopes)
-		return scratch.tokens[first:len(scratch.tokens):len(scratch.tokens)], err
+		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.covers(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were made with version %d of the keyring, but version %d is in use; get the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
@@ -180,8 +182,8 @@ func (s *Service) explain(q *check.Query, resp *apiv1.CheckResponse) error {
 	return nil
 }
 
-// AwaitSize waits until the checker has read at least size commands of the ledger. It returns an error if this takes
-// longer than maxWait.
+// AwaitSize waits until the checker has applied at least size ledger entries. It returns an error
+// if that takes longer than maxWait.
 func AwaitSize(ctx context.Context, checker *check.Checker, size uint64, maxWait time.Duration) error {
 	if size == 0 || checker.Load().Head.Size >= size {
 		return nil

@@ -18,8 +18,8 @@ func (f *fixture) addInstitutionCode(version uint32, kinds risk.KindSet, names .
 	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: version, List: []risk.InstitutionCode{institution}}}, nil, nil)
 }
 
-// A merchant must be found under each name of its acquirer, over gRPC and by Redis clients. It
-// makes no difference whether the listing is older than the names in the directory.
+// A merchant must be found under every name of its acquirer, over both gRPC and Redis. It does not
+// matter whether the listing predates the names.
 func TestAMerchantIsFoundUnderEachCodeOfItsAcquirer(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 2, risk.KindMerchant, "嘉联/1")
@@ -32,7 +32,7 @@ func TestAMerchantIsFoundUnderEachCodeOfItsAcquirer(t *testing.T) {
 	for value, listed := range map[string]bool{"嘉联/1": true, "jialian/1": true, "48021000/1": true, "嘉联/2": true, "48021000/2": true, "jialian/3": false, "other/1": false} {
 		answer := f.checkSubject(otherCaller, &apiv1.Subject{Kind: "merchant", Role: "payee", Value: value})
 		if answer.Listed != listed {
-			t.Errorf("%s: listed %t", value, answer.Listed)
+			t.Errorf("%s: got listed = %t, want the opposite", value, answer.Listed)
 		}
 		hasNote := len(answer.Reasons) > 0 && answer.Reasons[0].Rule == risk.ReasonInput && strings.Contains(answer.Reasons[0].Text, `no institution has the code "OTHER"`)
 		if hasNote != (value == "other/1") || hasNote && answer.Advice != "allow" {

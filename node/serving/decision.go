@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ResponseCodes has the response code of ISO 8583 (data element 39) for each advice.
+// ResponseCodes maps each advice to an ISO 8583 response code (data element 39).
 type ResponseCodes [risk.Deny + 1]string
 
 // NewResponseCodes copies the codes from the configuration.
@@ -14,8 +14,8 @@ func NewResponseCodes(c *config.ResponseCodes) ResponseCodes {
 		risk.DelaySettlement: c.DelaySettlement, risk.HoldFunds: c.HoldFunds, risk.Deny: c.Deny}
 }
 
-// codeFor returns the code for an advice. If the advice must not be enforced, it returns the code for
-// allow, because the caller may be a program that reads only the code and enforces it.
+// codeFor returns the code for an advice. If unenforced is true, it returns the code for allow,
+// because a caller may act on the code alone.
 func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 	switch {
 	case unenforced:
@@ -26,8 +26,8 @@ func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 	return ""
 }
 
-// recordDecision sets the last fields of an answer and records it. If the caller belongs to another
-// institution, it records nothing, because that institution records the answers at its own nodes.
+// recordDecision completes an answer and stores it. Answers to other institutions are not stored,
+// because those institutions store them at their own nodes.
 func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	message, advice := &response.message, scratch.verdict.Advice
 	message.BrakedRules = scratch.verdict.BrakedRules
@@ -39,8 +39,8 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	s.config.Decisions.Keep(&scratch.turn, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isIdentified(&scratch.verdict))
 }
 
-// isIdentified reports whether the advice would be step_up, but is allow because the payer was
-// already identified. Such an answer is stored with the answers that are stricter than allow.
+// isIdentified reports whether the payer's identity check overrode a step_up. Such an answer is
+// stored like a stricter answer, even if its advice is allow.
 func isIdentified(v *risk.Verdict) bool {
 	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity
 }

@@ -1,7 +1,8 @@
-// Package serving answers checks of gRPC clients and Redis clients. It can also answer them from an
-// earlier state of the network. It reads the request, turns identifiers into tokens (keyed hashes),
-// gets the verdict from package check, and writes the answer. Under high load, it refuses checks.
+// Package serving answers payment checks from gRPC and Redis clients. It decodes the request,
+// converts identifiers to tokens (keyed hashes), gets the verdict from package check, and encodes
+// the answer. It sheds load when overloaded. It can also answer from an earlier state of the
+// network; see [Historical].
 //
-// A [Service] uses the rest of the node only through its [Config]. [Keys] and [Stage] have copies
-// of replicated data. The node updates them when this data changes.
+// A [Service] accesses the rest of the node only through its [Config]. [Keys] and [Stage] hold
+// copies of replicated data, which the node keeps up to date.
 package serving

@@ -9,17 +9,16 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// countError counts a failed check by the code of the error and the field that the error names. It
-// returns the error.
+// countError counts a failed check by error code and request field, and returns err.
 func (m *Metrics) countError(err error) error {
 	m.failed.Inc()
 	m.errors.WithLabelValues(status.Code(err).String(), fieldInError(status.Convert(err).Message())).Inc()
 	return err
 }
 
-// fieldInError returns the field at the beginning of an error, such as payment.currency or
-// subjects.kind. If the error begins with another text, fieldInError returns an empty string.
-// Otherwise callers could fill the memory with new label values.
+// fieldInError returns the request field with which an error message starts, such as
+// payment.currency or subjects.kind. It returns "" for any other prefix, so that callers cannot
+// create an unbounded number of label values.
 func fieldInError(message string) string {
 	name, _, _ := strings.Cut(message, ": ")
 	if parts := strings.Split(name, "["); len(parts) > 1 { // such as subjects[12].kind
@@ -34,7 +33,7 @@ func fieldInError(message string) string {
 	return ""
 }
 
-// requestFields has the fields that an error about a check can name.
+// requestFields is the set of field paths that are allowed as labels.
 var requestFields = func() map[string]bool {
 	fields := map[string]bool{"request": true, "checks": true}
 	var add func(prefix string, message protoreflect.MessageDescriptor)

@@ -20,8 +20,8 @@ import (
 // nodeCaller belongs to the institution that runs the node. otherCaller belongs to another institution.
 var nodeCaller, otherCaller = identity.Identity{Institution: "member", Role: "member"}, identity.Identity{Institution: "bank", Role: "hub"}
 
-// fixture is a service that answers checks, with the ledger of a test network. Tests apply commands to
-// the ledger and set the clock.
+// fixture is a Service backed by the ledger of a test network. Tests apply commands to the ledger
+// and control the clock.
 type fixture struct {
 	*Service
 	*ledgertest.Ledger
@@ -68,7 +68,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	return f
 }
 
-// applyChanges updates the service after a transaction of the store, as a node does.
+// applyChanges updates the service after a store transaction, as a node does.
 func (f *fixture) applyChanges(changes store.Cut) {
 	if changes.ScopesChanged || changes.EpochsChanged {
 		if err := f.keys.Refresh(f.Store); err != nil {
@@ -83,7 +83,7 @@ func (f *fixture) applyChanges(changes store.Cut) {
 	f.checker.Absorb(BatchOf(changes))
 }
 
-// addListing adds a listing of an identifier. author is the institution that reports it.
+// addListing has author list an identifier.
 func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind risk.Kind, value string) {
 	f.t.Helper()
 	listingToken, err := f.keys.Current().Ring.List(kind, value)
@@ -100,7 +100,7 @@ func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind ri
 		Expiry: f.At.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()}}, []risk.Body{body})
 }
 
-// activateRules activates a rule set in the checker. The ledger does not get it.
+// activateRules activates a rule set directly in the checker, bypassing the ledger.
 func (f *fixture) activateRules(text string) {
 	f.t.Helper()
 	view := f.checker.Load()

@@ -25,14 +25,14 @@ func (s *Service) ServerOptions() []grpc.ServerOption {
 // Arrive is called when the headers of a gRPC call have arrived. It refuses a check that would have to
 // wait too long.
 func (s *Service) Arrive(ctx context.Context, call *tap.Info) (context.Context, error) {
-	return s.load.arrive(ctx, call)
+	return s.shedder.arrive(ctx, call)
 }
 
 // Register adds the service to a gRPC server.
 func (s *Service) Register(server grpc.ServiceRegistrar) { server.RegisterService(checksDesc, s) }
 
-// checksDesc is the generated description of the gRPC service, with two methods replaced. They decode
-// requests without the generated code, which would be too slow; see decodedRequest.
+// checksDesc is the generated service description with two methods replaced. The replacements avoid
+// the slow generated decoder; see decodedRequest.
 var checksDesc = func() *grpc.ServiceDesc {
 	desc := apiv1.Checks_ServiceDesc
 	desc.Methods = []grpc.MethodDesc{
@@ -42,10 +42,10 @@ var checksDesc = func() *grpc.ServiceDesc {
 	return &desc
 }()
 
-// rawMethod returns a method like the generated method, but calls answer with the encoded request.
+// rawMethod is like a generated method handler, but passes the encoded request to answer.
 func rawMethod(name, fullName string, answer func(*Service, context.Context, []byte) (any, error)) grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: name, Handler: func(srv any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
-		if err := srv.(*Service).load.start(ctx); err != nil {
+		if err := srv.(*Service).shedder.start(ctx); err != nil {
 			return nil, err
 		}
 		request := &wire.RawRequest{}
@@ -88,10 +88,9 @@ func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRe
 	return s.serve(stream)
 }
 
-// Batch answers the checks of a CheckBatchRequest, and returns their number. If one check is invalid
-// or not allowed, its answer is an error, and the other checks are answered. The whole batch fails if
-// the node cannot answer, for example because it has not reached min_size, or if the caller has stopped
-// waiting.
+// Batch answers the checks of a CheckBatchRequest and returns their number. An invalid or forbidden
+// check gets an error as its answer, without affecting the others. The whole batch fails if ctx is
+// done or if the node cannot answer, for example because it has not reached min_size.
 func (s *Service) Batch(ctx context.Context, request []byte, caller identity.Identity, response *wire.RawResponse) (count int, err error) {
 	return s.answerBatch(ctx, request, caller, false, response)
 }
@@ -103,21 +102,21 @@ func (s *Service) answerBatch(ctx context.Context, request []byte, caller identi
 	response.Data = response.Data[:0]
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
-	f := fieldReader{message: "CheckBatchRequest", rest: request}
-	for f.next() {
-		if f.number != 1 {
-			f.setUnknown()
+	fields := fieldReader{messageName: "CheckBatchRequest", rest: request}
+	for fields.next() {
+		if fields.number != 1 {
+			fields.failUnknownField()
 			break
 		}
 		if count++; count > maxBatch {
 			return count, s.metrics.countError(errTooManyChecks)
 		}
 		if count%callerCheckInterval == 0 && ctx.Err() != nil {
-			s.load.expired.Inc()
+			s.shedder.expired.Inc()
 			return count, status.FromContextError(ctx.Err()).Err()
 		}
-		encodedCheck := f.bytes()
-		if f.err != nil {
+		encodedCheck := fields.bytes()
+		if fields.err != nil {
 			break
 		}
 		if err := s.answer(ctx, scratch, encodedCheck, &scratch.reply); err != nil {
@@ -133,15 +132,14 @@ func (s *Service) answerBatch(ctx context.Context, request []byte, caller identi
 		}
 		response.Add(&scratch.reply.message)
 	}
-	if f.err != nil {
-		return count, s.metrics.countError(status.Error(codes.InvalidArgument, f.err.Error()))
+	if fields.err != nil {
+		return count, s.metrics.countError(status.Error(codes.InvalidArgument, fields.err.Error()))
 	}
 	s.metrics.observeLatency(started, count)
 	return count, nil
 }
 
-// concernsOneCheck reports whether an error concerns only one check of a batch, so that the other checks
-// can be answered.
+// concernsOneCheck reports whether err affects only one check of a batch.
 func concernsOneCheck(err error) bool {
 	code := status.Code(err)
 	return code == codes.InvalidArgument || code == codes.PermissionDenied

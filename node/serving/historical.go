@@ -18,22 +18,22 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Historical answers checks as a node would have answered at an earlier time, from the data of that
-// time. It also accepts requests that nodes refuse today, with missing fields, old times or unknown
-// codes, because nodes accepted them earlier.
+// Historical answers checks as a node would have at an earlier time, using the data of that time.
+// It also accepts requests that nodes used to accept but now refuse, such as those with missing
+// fields, implausible times or unknown codes.
 type Historical struct {
 	store       *store.Store
 	checks      *Service
 	institution string // the institution whose node answers; may be empty
 }
 
-// NewHistorical returns a Historical. st has the data of the earlier time at, and keys has the token
-// keys that were in use then.
-func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time) (*Historical, error) {
-	config := Config{Now: func() time.Time { return at }, Keys: NewKeys(keys, nil), Stage: &Stage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
+// NewHistorical returns a Historical for the time asOf. st must hold the data of that time, and
+// keys must include the token keys then in use.
+func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf time.Time) (*Historical, error) {
+	config := Config{Now: func() time.Time { return asOf }, Keys: NewKeys(keys, nil), Stage: &Stage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	var err error
-	acceptAll := func(string, string) bool { return true } // even codes that only one institution has defined
+	acceptAll := func(string, string) bool { return true } // accept any institution's custom field values
 	if config.Checker, err = check.New(check.Config{Now: config.Now, Known: acceptAll, Nobody: config.Keys.Nobody, Products: config.Keys.Products}); err != nil {
 		return nil, err
 	}
@@ -43,14 +43,14 @@ func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, at tim
 	if err := config.Keys.Permits.Load(st); err != nil {
 		return nil, err
 	}
-	view, err := WholeState(st)
+	state, err := WholeState(st)
 	if err != nil {
 		return nil, err
 	}
-	if err := config.Checker.Reset(ctx, Source(st.Reader()), view); err != nil {
+	if err := config.Checker.Reset(ctx, Source(st.Reader()), state); err != nil {
 		return nil, err
 	}
-	config.Checker.SetFresh(at)
+	config.Checker.SetFresh(asOf)
 	h := &Historical{store: st, checks: New(config)}
 	h.checks.historical = true
 	return h, nil
@@ -61,8 +61,8 @@ func (h *Historical) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1
 	return h.checks.Answer(ctx, req, identity.Identity{})
 }
 
-// AnswerAs makes h answer like the nodes of an institution. Their answers can differ from the answers
-// of other nodes, because a new rule set is first active at some institutions only.
+// AnswerAs makes h answer like the nodes of the given institution. Answers can differ between
+// institutions while a new rule set is being rolled out.
 func (h *Historical) AnswerAs(institution string) error {
 	nodes, err := h.store.Nodes()
 	if err != nil {
@@ -71,18 +71,18 @@ func (h *Historical) AnswerAs(institution string) error {
 	if !slices.ContainsFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == institution }) {
 		return bilingual.Errorf("institution: 当时网络中没有机构 %q 的节点；请按 risknet cluster status 所列名称填写", "institution: no node of %q was in the network then; write the name as risknet cluster status does", institution)
 	}
-	view, err := StateAt(h.store, institution)
+	state, err := StateAt(h.store, institution)
 	if err != nil {
 		return err
 	}
-	h.checks.checker.Absorb(view)
+	h.checks.checker.Absorb(state)
 	h.institution = institution
 	return nil
 }
 
-// BrakeRules makes some rules of the active set run as in the previous rule set. A node does this by
-// itself if a new rule stops too many payments. ruleIDs has the ids of the rules. If an id ends in
-// @VERSION, the rule runs as in this version of the rule set.
+// BrakeRules reverts the given rules to their versions in the previous rule set. A live node does
+// this automatically if a new rule stops too many payments. An id of the form RULE@VERSION
+// specifies which rule set to revert to.
 func (h *Historical) BrakeRules(ruleIDs []string) error {
 	program := h.checks.checker.Load().Program
 	if len(ruleIDs) == 0 || program == nil {
@@ -92,13 +92,13 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	for _, r := range program.Rules() {
 		isRule[r.ID] = true
 	}
-	for _, text := range ruleIDs {
-		id, version, _ := strings.Cut(text, "@")
+	for _, entry := range ruleIDs {
+		id, version, _ := strings.Cut(entry, "@")
 		if !isRule[id] {
 			return bilingual.Errorf("规则集 %s 中没有规则 %q；请按应答的 braked_rules 填写", "braked: rule set %s has no rule %q; copy the names from braked_rules of the answer", fmt.Sprint(program.Version), id)
 		}
 		if len(ids) > 0 && version != formerVersion {
-			return bilingual.Errorf("braked: 所有规则须按同一规则集运行，%q 与前一条不同", "braked: all braked rules run as in one rule set, but %q names another rule set than the rule before it", text)
+			return bilingual.Errorf("braked: 所有规则须按同一规则集运行，%q 与前一条不同", "braked: all braked rules run as in one rule set, but %q names another rule set than the rule before it", entry)
 		}
 		ids, formerVersion = append(ids, id), version
 	}
@@ -114,28 +114,28 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	return nil
 }
 
-// setPreviousRules makes a version of the rule set count as the previous rule set.
-func (h *Historical) setPreviousRules(text string) error {
-	version, err := strconv.ParseUint(text, 10, 32)
+// setPreviousRules sets the rule set that BrakeRules reverts to.
+func (h *Historical) setPreviousRules(versionText string) error {
+	version, err := strconv.ParseUint(versionText, 10, 32)
 	if err != nil {
-		return bilingual.Errorf("braked: %q 不是规则集编号", "braked: %q is not the number of a rule set", text)
+		return bilingual.Errorf("braked: %q 不是规则集编号", "braked: %q is not the number of a rule set", versionText)
 	}
 	source, set, err := h.store.RuleSource(uint32(version))
 	if err != nil {
 		return err
 	}
 	if set == nil {
-		return bilingual.Errorf("braked: 当时没有规则集 %s", "braked: there was no rule set %s then", text)
+		return bilingual.Errorf("braked: 当时没有规则集 %s", "braked: there was no rule set %s then", versionText)
 	}
-	view, err := StateAt(h.store, h.institution)
-	view.FormerSet, view.FormerRulesOff = check.RuleSet{Version: uint32(version), Text: source}, nil
+	state, err := StateAt(h.store, h.institution)
+	state.FormerSet, state.FormerRulesOff = check.RuleSet{Version: uint32(version), Text: source}, nil
 	if err == nil {
-		h.checks.checker.Absorb(view)
+		h.checks.checker.Absorb(state)
 	}
 	return err
 }
 
-// Keyring returns the keys and scopes that programs need to make tokens for h.
+// Keyring returns the data that clients need to compute tokens for h.
 func (h *Historical) Keyring() (*apiv1.KeyringResponse, error) {
 	m, err := h.checks.keys.Keyring(h.store, true)
 	if err != nil {

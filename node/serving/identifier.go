@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Itself returns the tokens (keyed hashes) of an identifier itself, but no tokens of its domain or address
-// prefixes. There is one token for each token key of the node. Old keys are needed too, because the tokens are
-// compared with old records.
+// Itself returns the tokens (keyed hashes) for the exact identifier, omitting those for parent
+// domains and address prefixes. It returns one token for every key that the node has, including
+// retired keys, so that old records can be matched.
 func (k *Keys) Itself(kind risk.Kind, value string) ([]risk.Asked, error) {
 	subject, err := token.Normalise(kind, value)
 	if err != nil {
@@ -20,19 +20,19 @@ func (k *Keys) Itself(kind risk.Kind, value string) ([]risk.Asked, error) {
 	if state := k.Current(); state != nil {
 		codes = state.codes
 	}
-	var all []risk.Asked
+	var tokens []risk.Asked
 	for _, key := range k.secrets {
 		ring, err := token.NewKeyring(token.NewKey(key.Epoch, key.Secret))
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, ring.WithCodes(codes).Itself(subject)...)
+		tokens = append(tokens, ring.WithCodes(codes).Itself(subject)...)
 	}
-	return all, nil
+	return tokens, nil
 }
 
-// NamesPerson reports whether a text names a person by a card number, a Chinese identity number, a mobile
-// number or an e-mail address. Package client/mask also finds other identifiers.
+// NamesPerson reports whether text contains a card number, a Chinese identity number, a mobile
+// number or an e-mail address. Package client/mask detects more kinds of identifiers.
 func NamesPerson(text string) bool {
 	isValid := func(kind risk.Kind, value string) bool {
 		_, err := token.Normalise(kind, value)
@@ -56,7 +56,9 @@ func NamesPerson(text string) bool {
 
 // joinDigits removes spaces and hyphens between digits.
 func joinDigits(text string) string {
-	isDigitAt := func(at int) bool { return at >= 0 && at < len(text) && '0' <= text[at] && text[at] <= '9' }
+	isDigitAt := func(index int) bool {
+		return index >= 0 && index < len(text) && '0' <= text[index] && text[index] <= '9'
+	}
 	var out strings.Builder
 	for i := range len(text) {
 		if c := text[i]; c != ' ' && c != '-' || !isDigitAt(i-1) || !isDigitAt(i+1) {

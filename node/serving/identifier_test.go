@@ -21,12 +21,12 @@ func TestIdentifiersOfPersonsInTextsAreRecognised(t *testing.T) {
 		"refund 995000 of order 20261222001":  false,
 	} {
 		if got := NamesPerson(text); got != want {
-			t.Errorf("%q: %t", text, got)
+			t.Errorf("NamesPerson(%q) = %t, want the opposite", text, got)
 		}
 	}
 }
 
-// Old decisions have tokens that were made with older token keys.
+// Old stored answers contain tokens computed with older keys.
 func TestIdentifierHasATokenForEachKey(t *testing.T) {
 	secrets := []TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}, {Epoch: 3, Secret: [32]byte{3}}}
 	keys := NewKeys(secrets, nil)

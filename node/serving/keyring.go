@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Keyring returns the keys and scopes that a program needs to make tokens (keyed hashes of identifiers). A scope is the
-// length of an address prefix or a parent domain that is listed. isOwn is true if the program belongs to the
-// institution that runs this node.
+// Keyring returns the keys and scopes that a client needs to compute tokens, the keyed hashes of
+// identifiers. A scope is an address prefix length or a parent domain level that some listing uses.
+// isOwn is true if the client belongs to the institution that runs this node.
 func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, error) {
 	state := k.Current()
 	keyring := &apiv1.KeyringResponse{ScopesVersion: state.ScopesVersion}
@@ -38,8 +38,9 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	return keyring, nil
 }
 
-// completeKeyring adds the scopes that the institution's exceptions (its own advice about subjects) need. Programs of
-// other institutions do not get these scopes, so completeKeyring removes the number of these scopes from the version.
+// completeKeyring adds the scopes that only this institution's local overrides (exceptions) use.
+// For a client of another institution, it instead removes the count of those scopes from the
+// version.
 func (s *KeyState) completeKeyring(isOwn bool, keyring *apiv1.KeyringResponse) {
 	if !isOwn {
 		keyring.ScopesVersion &= 1<<ownScopesShift - 1

@@ -10,47 +10,48 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// TokenKey is the secret key with which identifiers are turned into tokens (keyed hashes). An epoch is the time in
-// which a key is used. The hub gives the keys to each member that it admits.
+// TokenKey is a secret key for turning identifiers into tokens (keyed hashes). Epoch numbers the
+// period in which the key is used. The hub distributes the keys to its members.
 type TokenKey struct {
 	Epoch  risk.Epoch
 	Secret [32]byte
 }
 
-// Keys turns identifiers into tokens. For this it has the token keys in use, the scopes and the
-// institution codes. A scope is the length of an address prefix or a parent domain that is listed.
+// Keys holds everything needed to turn identifiers into tokens: the token keys, the institution
+// codes and the scopes. A scope is an address prefix length or a parent domain level that some
+// listing uses.
 type Keys struct {
 	Permits Permits // the products that acquirers may use
 
 	secrets   []TokenKey
 	ownScopes func() []risk.Scope
 
-	mu      sync.Mutex // locked while Refresh loads data
+	mu      sync.Mutex // serialises Refresh
 	current atomic.Pointer[KeyState]
 	missing atomic.Pointer[error] // see Missing
 }
 
-// KeyState has the data with which tokens are made, as Refresh has loaded it.
+// KeyState is the snapshot that one Refresh loaded.
 type KeyState struct {
 	Ring          *token.Keyring
 	Scopes        token.ScopesInUse
 	ScopesVersion uint64 // see risk.Scopes and ownScopesShift; at least 1
 
 	keys             []TokenKey
-	codes            *token.Codes // made from directory; nil if it is empty
+	codes            *token.Codes // built from directory; nil if that is empty
 	directory        *risk.InstitutionCodes
-	ownScopes        []risk.Scope // the scopes that the node's own exceptions need
+	ownScopes        []risk.Scope // scopes used by the institution's local overrides
 	unspecificTokens *unspecificTokens
 }
 
-// The version of a keyring consists of two numbers. The lower ownScopesShift bits are the size of the ledger when the
-// network's scopes, keys or institution codes last changed. The upper bits are the number of scopes that the
-// institution's own exceptions have needed so far. The version stays below 2^53, so that programs in every language can
-// read it.
+// A keyring's version combines two numbers. The lower ownScopesShift bits hold the ledger size at
+// the last change of the network's scopes, keys or institution codes. The upper bits count the
+// scopes that the institution's local overrides (exceptions) have ever used. The version stays
+// below 2^53, so that clients in any language can represent it.
 const ownScopesShift = 44
 
-// NewKeys returns Keys with the token keys of a node. Refresh must be called before their first use.
-// ownScopes returns the scopes that the institution's own exceptions have needed so far. It may be nil.
+// NewKeys returns a Keys for the node's token keys. Call Refresh before using it. ownScopes, which
+// may be nil, returns the scopes that the institution's local overrides have ever used.
 func NewKeys(secrets []TokenKey, ownScopes func() []risk.Scope) *Keys {
 	if ownScopes == nil {
 		ownScopes = func() []risk.Scope { return nil }
@@ -64,8 +65,8 @@ func (k *Keys) Secrets() []TokenKey { return k.secrets }
 // Current returns the result of the last successful Refresh, or nil if there was none.
 func (k *Keys) Current() *KeyState { return k.current.Load() }
 
-// Missing returns an error if the node lacks a token key that is in use. Without this key, it must not answer
-// checks, because it would not find the listings whose tokens were made with the key.
+// Missing returns an error if the node lacks a token key that is in use. The node must then refuse
+// checks, because it could not find the listings made with that key.
 func (k *Keys) Missing() error {
 	if err := k.missing.Load(); err != nil {
 		return *err
@@ -73,8 +74,8 @@ func (k *Keys) Missing() error {
 	return nil
 }
 
-// Refresh loads the data from the store. If Refresh fails, Keys continues to use the old data, and Missing returns the
-// error.
+// Refresh reloads the data from the store. If it fails, the old data stays in place, and Missing
+// returns the error.
 func (k *Keys) Refresh(st *store.Store) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -121,8 +122,8 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 	return state, nil
 }
 
-// keysInUse returns the keys of the epochs in use. It verifies each key with its hash in the ledger,
-// because tokens of a wrong key would match no listing.
+// keysInUse returns the keys for the given epochs. It verifies each key against its hash in the
+// ledger, because a wrong key would silently match no listing.
 func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	secrets := map[risk.Epoch]TokenKey{}
 	for _, key := range k.secrets {
@@ -144,8 +145,8 @@ func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	return keys, nil
 }
 
-// loadCodes loads the directory of institution codes. If the directory has not changed, loadCodes uses
-// the codes of previous, to save time while many reports with new scopes are applied.
+// loadCodes loads the directory of institution codes. It reuses previous if the directory is
+// unchanged, because Refresh runs often during large imports.
 func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	version, err := st.InstitutionCodesVersion()
 	if err != nil {
@@ -167,7 +168,6 @@ func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	return nil
 }
 
-// addOwnScopes adds the scopes that the institution's own exceptions need.
 func (s *KeyState) addOwnScopes(ownScopes []risk.Scope) {
 	for _, scope := range ownScopes {
 		s.Scopes.Set(scope)
@@ -176,25 +176,25 @@ func (s *KeyState) addOwnScopes(ownScopes []risk.Scope) {
 	s.ScopesVersion |= uint64(len(ownScopes)) << ownScopesShift
 }
 
-// covers reports whether a caller's tokens cover all scopes in use. version is the version of the keyring with which
-// the tokens were made. isOwn is true if the caller belongs to the institution that runs this node. Tokens of other
-// callers need not cover the scopes of this institution's exceptions.
+// covers reports whether tokens computed with the given keyring version cover all scopes in use.
+// isOwn is true if the caller belongs to the institution that runs this node. Other callers need
+// not cover that institution's local scopes.
 func (s *KeyState) covers(version uint64, isOwn bool) bool {
 	const networkBits = 1<<ownScopesShift - 1
 	return version&networkBits >= s.ScopesVersion&networkBits && (!isOwn || version>>ownScopesShift >= s.ScopesVersion>>ownScopesShift)
 }
 
-// mayHaveNoTokens reports whether a valid identifier of this kind can be without tokens. Addresses and domains have no
-// tokens while no address prefix and no parent domain is listed.
+// mayHaveNoTokens reports whether a valid identifier of this kind can yield no tokens. That is the
+// case for addresses and domains while no scope is in use.
 func (s *KeyState) mayHaveNoTokens(kind risk.Kind) bool {
 	return (kind == risk.KindIP || kind == risk.KindDomain) && s.Scopes == token.ScopesInUse{}
 }
 
 // Epochs returns the oldest and the newest epoch in use. They are the same if only one is in use.
-func (s *KeyState) Epochs() (older, newest risk.Epoch) {
-	older, newest = s.keys[0].Epoch, s.keys[0].Epoch
+func (s *KeyState) Epochs() (oldest, newest risk.Epoch) {
+	oldest, newest = s.keys[0].Epoch, s.keys[0].Epoch
 	for _, k := range s.keys {
-		older, newest = min(older, k.Epoch), max(newest, k.Epoch)
+		oldest, newest = min(oldest, k.Epoch), max(newest, k.Epoch)
 	}
-	return older, newest
+	return oldest, newest
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Bears returns the advice that the listings of a request's subjects support (bear). It is the strictest
-// advice that follows from these listings, without rules. Bears records nothing and counts no payment.
-// size is the size of the ledger from which the answer follows.
+// Bears returns the strictest advice that the listings of the request's subjects justify, ignoring
+// rules. It also returns the ledger size on which the result is based. It neither records the
+// answer nor counts a payment.
 func (s *Service) Bears(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	request, err := req.MarshalVT()
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Service) Bears(ctx context.Context, req *apiv1.CheckRequest, caller ide
 			return 0, 0, status.Error(codes.InvalidArgument, err.Error())
 		}
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
-			break // the query has all scopes in use; see answer
+			break // the scopes did not change meanwhile; see answer
 		}
 	}
 	if v := &scratch.verdict; v.Stale {

@@ -17,47 +17,46 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// loadShedder refuses checks that would wait longer than limits.check_wait. So all other checks are
-// answered in time, and a refused caller can ask another node at once. It refuses a check as early
-// as possible:
+// loadShedder refuses checks that would wait longer than limits.check_wait. The remaining checks
+// are then answered in time, and a refused caller can try another node at once. A check is refused
+// at the earliest of these points:
 //
-//   - when its headers arrive, if the waiting calls will probably take too long
-//   - when its turn comes, if it has waited too long or its caller has stopped waiting
-//   - between the checks of a batch, if the caller has stopped waiting
+//	on arrival of its headers, if the queue will probably take too long
+//	when it is dequeued, if it waited too long or its caller gave up
+//	between the checks of a batch, if the caller gave up
 //
-// It refuses no call while few calls wait. Otherwise, a machine that has stopped for a moment would
-// refuse calls although it can answer them now. It never refuses commands and other calls that are
-// not checks. They are answered in time, because the queue of checks stays short.
+// Nothing is refused while the queue is short, so that a brief stall of the machine causes no
+// refusals. Calls other than checks are never refused.
 //
-// The counters are read and written without a lock. They may be slightly out of date, but each call
-// corrects them.
+// The counters are updated without a lock. They may be slightly stale, but every call corrects
+// them.
 type loadShedder struct {
 	maxWait time.Duration // limits.check_wait; zero means that no check is refused
-	clock   func() int64  // nanoseconds; never goes back
+	clock   func() int64  // monotonic, in nanoseconds
 
-	arrived  atomic.Int64 // serial number of the last accepted call
-	started  atomic.Int64 // serial number of the last call that has started
-	lastTurn atomic.Int64 // time when the last call started
-	callCost atomic.Int64 // ns by which each waiting call delays the calls behind it
+	arrived   atomic.Int64 // serial number of the last accepted call
+	started   atomic.Int64 // serial number of the last started call
+	lastStart atomic.Int64 // time when the last call started
+	callCost  atomic.Int64 // estimated delay per queued call, in ns
 
-	queuedBytes atomic.Int64 // bytes of the messages that wait on all streams
+	queuedBytes atomic.Int64 // bytes of queued messages on all streams
 
 	refusedOnArrival, refusedLate, expired prometheus.Counter
 
 	errOverloaded error  // the error for a refused call
-	refusedAnswer []byte // the encoded answer to a refused check of a stream
+	refusedAnswer []byte // the encoded answer for a refused check on a stream
 }
 
 const (
-	// minWaiting is the minimum number of waiting calls. If fewer calls wait, no call is refused.
+	// minWaiting is the queue length below which no call is refused.
 	minWaiting = 64
-	// A refused caller should try again after retryWaits times maxWait.
+	// A refused caller is told to retry after retryWaits times maxWait.
 	retryWaits = 5
-	// maxRefusedDeadline is the longest deadline of a call that is refused when its headers arrive.
-	// gRPC keeps a timer of 300 bytes for such a call until the deadline. A call with a longer deadline
-	// is refused when its turn comes. That takes more time, but gRPC frees the timer at once.
+	// maxRefusedDeadline is the longest deadline for which a call is refused on arrival. gRPC keeps
+	// a 300-byte timer for such a call until its deadline. A call with a longer deadline is refused
+	// when it is dequeued, which is slower but frees the timer at once.
 	maxRefusedDeadline = 5 * time.Second
-	// After each callerCheckInterval checks of a batch, the node looks whether the caller still waits.
+	// A batch checks for cancellation every callerCheckInterval checks.
 	callerCheckInterval = 8
 )
 
@@ -80,14 +79,14 @@ func newMonotonicClock() func() int64 {
 	return func() int64 { return int64(time.Since(started)) }
 }
 
-// arrival is the context of a call, with data about its arrival.
+// arrival is a call's context, extended with data about its arrival.
 type arrival struct {
 	context.Context
-	at     int64
-	serial int64 // number of the call in the order of arrival
-	ahead  int64 // number of calls that were waiting when it arrived
+	arrivedAt int64
+	serial    int64 // number of the call in the order of arrival
+	ahead     int64 // number of calls that were waiting when it arrived
 
-	refused bool // the call is refused, but start has to return the error
+	refused bool // start must return the overload error
 }
 
 type arrivalKey struct{}
@@ -99,8 +98,8 @@ func (c *arrival) Value(key any) any {
 	return c.Context.Value(key)
 }
 
-// arrive is called when the headers of a call have arrived. It must be quick, because the goroutine that
-// calls it reads all data of the connection.
+// arrive is called when a call's headers arrive. It must be fast, because it runs on the
+// connection's reader goroutine.
 func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Context, error) {
 	if call.FullMethodName != apiv1.Checks_Check_FullMethodName && call.FullMethodName != apiv1.Checks_CheckBatch_FullMethodName {
 		return ctx, nil
@@ -114,56 +113,57 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 		}
 		return ctx, l.errOverloaded
 	}
-	return &arrival{Context: ctx, at: now, serial: l.arrived.Add(1), ahead: ahead}, nil
+	return &arrival{Context: ctx, arrivedAt: now, serial: l.arrived.Add(1), ahead: ahead}, nil
 }
 
-// isOverloaded reports whether a call must be refused when it arrives. This is so if the waiting calls
-// will probably take more than half of maxWait. The other half is left for later delays. If no call has
-// started for maxWait, the callers of the waiting calls may have gone, or the process may have stopped
-// for a moment. After such a pause, new calls are accepted, because the next call that starts shows the
-// real waiting time.
+// isOverloaded reports whether an arriving call must be refused. It must be if the queue will
+// probably take more than half of maxWait, which leaves the other half for later delays.
+//
+// If no call has started for maxWait, the estimate is stale: the queued callers may be gone, or the
+// process may have stalled. New calls are then accepted, and the next call to start corrects the
+// estimate.
 func (l *loadShedder) isOverloaded(now, ahead int64) bool {
-	return l.maxWait > 0 && ahead >= minWaiting && ahead*l.callCost.Load() > int64(l.maxWait)/2 && now-l.lastTurn.Load() < int64(l.maxWait)
+	return l.maxWait > 0 && ahead >= minWaiting && ahead*l.callCost.Load() > int64(l.maxWait)/2 && now-l.lastStart.Load() < int64(l.maxWait)
 }
 
-// start is called when the turn of a call has come.
+// start is called when a call is dequeued. It returns an error if the call must be dropped.
 func (l *loadShedder) start(ctx context.Context) error {
-	c, ok := ctx.Value(arrivalKey{}).(*arrival)
+	call, ok := ctx.Value(arrivalKey{}).(*arrival)
 	if !ok {
 		return nil
 	}
-	if c.refused {
+	if call.refused {
 		return l.errOverloaded
 	}
 	now := l.clock()
-	waited := now - c.at
-	l.lastTurn.Store(now)
-	if c.serial > l.started.Load() {
-		l.started.Store(c.serial)
+	waited := now - call.arrivedAt
+	l.lastStart.Store(now)
+	if call.serial > l.started.Load() {
+		l.started.Store(call.serial)
 	}
-	if c.ahead >= minWaiting/8 { // with fewer calls, something else has caused the delay
+	if call.ahead >= minWaiting/8 { // a short queue says little about the cost per call
 		cost := l.callCost.Load()
-		l.callCost.Store(cost + (waited/c.ahead-cost)/8)
+		l.callCost.Store(cost + (waited/call.ahead-cost)/8)
 	}
 	switch {
 	case ctx.Err() != nil:
 		l.expired.Inc()
 		return status.FromContextError(ctx.Err()).Err()
-	case l.maxWait > 0 && waited > int64(l.maxWait) && l.arrived.Load()-c.serial >= minWaiting:
+	case l.maxWait > 0 && waited > int64(l.maxWait) && l.arrived.Load()-call.serial >= minWaiting:
 		l.refusedLate.Inc()
 		return l.errOverloaded
 	}
 	return nil
 }
 
-// refuse answers each check in a message of a stream with the error for refused checks.
+// refuse answers every check in a stream message with the overload error.
 func (l *loadShedder) refuse(request []byte, response *wire.RawResponse) error {
 	l.refusedLate.Inc()
 	response.Data = response.Data[:0]
-	f := fieldReader{message: "CheckBatchRequest", rest: request}
-	for count := 0; f.next(); count++ {
-		if f.number != 1 {
-			f.setUnknown()
+	fields := fieldReader{messageName: "CheckBatchRequest", rest: request}
+	for count := 0; fields.next(); count++ {
+		if fields.number != 1 {
+			fields.failUnknownField()
 			break
 		}
 		if count == maxBatch {
@@ -171,8 +171,8 @@ func (l *loadShedder) refuse(request []byte, response *wire.RawResponse) error {
 		}
 		response.Data = append(response.Data, l.refusedAnswer...)
 	}
-	if f.err != nil {
-		return status.Error(codes.InvalidArgument, f.err.Error())
+	if fields.err != nil {
+		return status.Error(codes.InvalidArgument, fields.err.Error())
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ import (
 
 const checkWait = 10 * time.Millisecond
 
-// testShedder is a loadShedder whose clock the test sets.
+// testShedder is a loadShedder with a settable clock.
 type testShedder struct {
 	*loadShedder
 	t   *testing.T
@@ -41,13 +41,13 @@ func newTestShedder(t *testing.T) *testShedder {
 	return shedder
 }
 
-var oneCheck = &tap.Info{FullMethodName: apiv1.Checks_Check_FullMethodName}
+var checkCallInfo = &tap.Info{FullMethodName: apiv1.Checks_Check_FullMethodName}
 
-// arriveAll makes n calls arrive. All of them must be accepted.
+// arriveAll simulates the arrival of n calls, and fails the test if any is refused.
 func (shedder *testShedder) arriveAll(ctx context.Context, n int) (calls []context.Context) {
 	shedder.t.Helper()
 	for i := range n {
-		call, err := shedder.arrive(ctx, oneCheck)
+		call, err := shedder.arrive(ctx, checkCallInfo)
 		if err != nil {
 			shedder.t.Fatalf("call %d of %d is refused on arrival: %v", i, n, err)
 		}
@@ -62,11 +62,11 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
 	for _, test := range []struct {
-		name   string
-		caller context.Context
-		later  int // number of calls that arrive after this one
-		wait   time.Duration
-		want   codes.Code
+		name       string
+		caller     context.Context
+		laterCount int // number of calls that arrive after this one
+		wait       time.Duration
+		want       codes.Code
 	}{
 		{"a call that starts at once", context.Background(), 0, 0, codes.OK},
 		{"the longest accepted wait while many calls wait", context.Background(), minWaiting, checkWait, codes.OK},
@@ -78,7 +78,7 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			shedder := newTestShedder(t)
 			call := shedder.arriveAll(test.caller, 1)[0]
-			shedder.arriveAll(context.Background(), test.later)
+			shedder.arriveAll(context.Background(), test.laterCount)
 			shedder.now += test.wait
 			if got := status.Code(shedder.start(call)); got != test.want {
 				t.Errorf("got %s, want %s", got, test.want)
@@ -87,8 +87,7 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 	}
 }
 
-// startAll starts the calls one after the other. Before every call, it moves the clock by the
-// duration of a call.
+// startAll starts the calls in order, advancing the clock by duration before each.
 func (shedder *testShedder) startAll(calls []context.Context, duration time.Duration) {
 	for _, call := range calls {
 		shedder.now += duration
@@ -104,7 +103,7 @@ func TestCallsAreRefusedOnArrivalOnlyUnderOverload(t *testing.T) {
 	waiting = waiting[40:]
 	refused := 0
 	for range 1000 { // no call starts meanwhile
-		call, err := shedder.arrive(context.Background(), oneCheck)
+		call, err := shedder.arrive(context.Background(), checkCallInfo)
 		if err != nil {
 			refused++
 			continue
@@ -124,13 +123,13 @@ func TestCallsAreRefusedOnArrivalOnlyUnderOverload(t *testing.T) {
 	}
 }
 
-// If a caller disconnects before its request was read, the call never starts. Here the shedder believes
-// that 10,000 such calls still wait. It must find out that these calls have gone, and accept new calls.
+// A call never starts if its caller disconnects before the request is read. Here 10,000 such calls
+// appear to be queued. The shedder must recover and accept new calls.
 func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
 	shedder.arrived.Add(10_000)
-	if _, err := shedder.arrive(context.Background(), oneCheck); status.Code(err) != codes.ResourceExhausted {
+	if _, err := shedder.arrive(context.Background(), checkCallInfo); status.Code(err) != codes.ResourceExhausted {
 		t.Fatalf("a call is accepted although 10,000 calls seem to wait (%v)", err)
 	}
 	shedder.now += checkWait
@@ -146,15 +145,15 @@ func TestCallsWithALongDeadlineAreRefusedWhenTheyStart(t *testing.T) {
 	for timeout, isRefusedOnArrival := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
-		call, err := shedder.arrive(ctx, oneCheck)
+		call, err := shedder.arrive(ctx, checkCallInfo)
 		if (err != nil) != isRefusedOnArrival {
-			t.Errorf("a call with a deadline of %v is answered %v on arrival", timeout, err)
+			t.Errorf("deadline %v: unexpected result on arrival: %v", timeout, err)
 		}
 		if err == nil {
 			err = shedder.start(call)
 		}
 		if status.Code(err) != codes.ResourceExhausted {
-			t.Errorf("a call with a deadline of %v is answered %v", timeout, err)
+			t.Errorf("deadline %v: got %v, want ResourceExhausted", timeout, err)
 		}
 	}
 }
@@ -174,12 +173,12 @@ func TestOnlyChecksAreRefusedUnderLoad(t *testing.T) {
 	}
 }
 
-// The error for a refused check says after how many seconds the caller should try again.
+// The overload error tells the caller when to retry.
 func TestRefusedCallersLearnWhenToRetry(t *testing.T) {
 	checks := newFixture(t, func(c *Config, _ *check.Config) { c.CheckWait = checkWait }).Service
-	shedder := checks.load
+	shedder := checks.shedder
 	shedder.clock = func() int64 { return int64(time.Hour) }
-	shedder.lastTurn.Store(int64(time.Hour))
+	shedder.lastStart.Store(int64(time.Hour))
 	shedder.arrived.Store(1000)
 	shedder.callCost.Store(int64(time.Millisecond))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -219,9 +218,9 @@ func TestRefusedCallersLearnWhenToRetry(t *testing.T) {
 type messageStream struct {
 	ctx           context.Context
 	messages      [][]byte
-	allRead       chan struct{} // closed when all messages were read
-	nextIndex     int           // index of the next message
-	onFirstAnswer func()        // is called when the first answer is sent
+	allRead       chan struct{} // closed once all messages have been read
+	nextIndex     int
+	onFirstAnswer func() // called when the first answer is sent
 	answers       []*apiv1.CheckBatchResponse
 }
 
@@ -249,13 +248,13 @@ func (stream *messageStream) SendMsg(m any) error {
 	return nil
 }
 
-// All messages after the first one have waited too long. They are refused, except for the last
-// messages, because few checks wait behind the last messages. All answers come in order.
+// Every message but the first waits too long. Those are refused, except for the last few, which
+// have only a short queue behind them. The answers stay in order.
 func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 	s := newFixture(t)
 	now := int64(0)
-	s.load = newLoadShedder(checkWait, func() int64 { return now }, s.metrics.refused)
-	const messages, checksPerMessage = 100, 2
+	s.shedder = newLoadShedder(checkWait, func() int64 { return now }, s.metrics.refused)
+	const messageCount, checksPerMessage = 100, 2
 	stream := &messageStream{ctx: t.Context(), allRead: make(chan struct{}), onFirstAnswer: func() { now = int64(checkWait) + 1 }}
 	batch := &apiv1.CheckBatchRequest{}
 	for range checksPerMessage {
@@ -265,7 +264,7 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range messages {
+	for range messageCount {
 		stream.messages = append(stream.messages, data)
 	}
 	if err := s.serve(stream); err != nil {
@@ -277,20 +276,20 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 			t.Fatalf("answer %d has %d checks", i, len(answer.Checks))
 		}
 		isRefused := answer.Checks[0].ErrorCode == uint32(codes.ResourceExhausted) && answer.Checks[0].RetryAfterMs == (retryWaits*checkWait).Milliseconds()
-		if later := messages - 1 - i; isRefused != (i > 0 && later*checksPerMessage >= minWaiting) {
-			t.Fatalf("answer %d, with %d messages after it: %v", i, later, answer.Checks[0])
+		if laterCount := messageCount - 1 - i; isRefused != (i > 0 && laterCount*checksPerMessage >= minWaiting) {
+			t.Fatalf("answer %d, with %d messages after it: %v", i, laterCount, answer.Checks[0])
 		}
 		if isRefused {
 			refused++
 		}
 	}
-	if n := testutil.ToFloat64(s.load.refusedLate); len(stream.answers) != messages || int(n) != refused {
+	if n := testutil.ToFloat64(s.shedder.refusedLate); len(stream.answers) != messageCount || int(n) != refused {
 		t.Errorf("%d answers; %v messages counted as refused, want %d", len(stream.answers), n, refused)
 	}
 }
 
-// The second check of the batch has a purpose that is not allowed, and the third check is invalid. The
-// other two checks must still be answered.
+// The second check has a forbidden purpose, and the third is invalid. The other two must still be
+// answered.
 func TestForbiddenCheckDoesNotFailItsBatch(t *testing.T) {
 	s, response := newFixture(t), &wire.RawResponse{}
 	s.config.Stage.Set(&risk.Institution{Stage: risk.StageLive, Purposes: risk.PurposeScreening})
@@ -322,7 +321,6 @@ func TestForbiddenCheckDoesNotFailItsBatch(t *testing.T) {
 	}
 }
 
-// If the caller of a batch stops waiting, the rest of the batch is not answered.
 func TestBatchStopsWhenItsCallerStopsWaiting(t *testing.T) {
 	s := newFixture(t)
 	var request []byte
@@ -348,7 +346,7 @@ func BenchmarkAdmission(b *testing.B) {
 	shedder := newLoadShedder(checkWait, newMonotonicClock(), NewMetrics(prometheus.NewRegistry()).refused)
 	b.ReportAllocs()
 	for b.Loop() {
-		ctx, err := shedder.arrive(context.Background(), oneCheck)
+		ctx, err := shedder.arrive(context.Background(), checkCallInfo)
 		if err != nil || shedder.start(ctx) != nil {
 			b.Fatal("refused")
 		}

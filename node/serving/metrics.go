@@ -9,29 +9,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Metrics has the metrics about checks.
+// Metrics holds the Prometheus metrics for checks.
 type Metrics struct {
-	answersByAdvice [risk.Deny + 1]prometheus.Counter              // by advice
-	answersByPhase  [risk.Phases][risk.Deny + 1]prometheus.Counter // by phase of the payment and by advice
-	answersByCause  [len(causeNames)]prometheus.Counter            // by cause, as in causeNames
-	stale           prometheus.Counter                             // answers from data that may be old
+	answersByAdvice [risk.Deny + 1]prometheus.Counter
+	answersByPhase  [risk.Phases][risk.Deny + 1]prometheus.Counter
+	answersByCause  [len(causeNames)]prometheus.Counter // indexed like causeNames
+	stale           prometheus.Counter                  // answers from data that may be old
 	rules           atomic.Pointer[ruleCounts]
 	failed          prometheus.Counter     // checks without an answer
 	errors          *prometheus.CounterVec // checks without an answer, by code and field
 	notedFields     *prometheus.CounterVec // unreadable or ignored fields of checks, by field
-	refused         *prometheus.CounterVec // calls that loadShedder has refused, by reason
+	refused         *prometheus.CounterVec // calls refused by loadShedder, by reason
 	latency         prometheus.Histogram
 
-	redis        [redisAnswers]prometheus.Counter
+	redis        [redisAnswerKinds]prometheus.Counter
 	redisLatency prometheus.Histogram
 }
 
 // The kinds of answers to Redis clients.
 const (
-	redisListed    = iota // the value is listed
-	redisNotListed        // the value is not listed
-	redisError            // the command has failed
-	redisAnswers          // the number of these kinds
+	redisListed = iota
+	redisNotListed
+	redisError
+	redisAnswerKinds // the number of these kinds
 )
 
 // NewMetrics creates the metrics and registers them.
@@ -52,7 +52,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		Buckets: latencyBuckets,
 	})
 	redis := newCounter("risknet_redis_answers_total", "Answers to Redis clients: listed values (listed), values that are not listed (clear), and errors (error). RISK.CHECK counts as a check.", "answer")
-	for i, answer := range [redisAnswers]string{"listed", "clear", "error"} {
+	for i, answer := range [redisAnswerKinds]string{"listed", "clear", "error"} {
 		m.redis[i] = redis.WithLabelValues(answer)
 	}
 	m.redisLatency = prometheus.NewHistogram(prometheus.HistogramOpts{
@@ -66,7 +66,6 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 // latencyBuckets are in seconds.
 var latencyBuckets = []float64{1e-6, 2e-6, 5e-6, 1e-5, 2e-5, 5e-5, 1e-4, 2e-4, 5e-4, 1e-3, 5e-3, 2e-2, 1e-1, 1}
 
-// registerAnswers registers the counters of answers.
 func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...string) *prometheus.CounterVec) {
 	answered := newCounter("risknet_checks_total", "Checks answered, by final advice.", "advice")
 	answers := newCounter("risknet_answers_total", "Checks answered, by phase of the payment and final advice.", "phase", "advice")
@@ -83,13 +82,11 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// Noted is called when an answer has a note about a field that could not be read or was ignored. It
-// counts the field.
+// Noted counts a request field that was unreadable or ignored.
 func (m *Metrics) Noted(field string) { m.notedFields.WithLabelValues(field).Inc() }
 
-// countRedisAnswers adds the answers to a pipeline (commands that a client sends together) to the
-// metrics, and then sets all numbers in counts to zero.
-func (m *Metrics) countRedisAnswers(counts *[redisAnswers]uint32, duration time.Duration) {
+// countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
+func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {
 	total := uint32(0)
 	for i, n := range counts {
 		if n > 0 {

@@ -15,8 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// counterValues returns the counters of a metric that are not zero. The key has the values of a counter's
-// labels, separated by spaces.
+// counterValues returns a metric's non-zero counters, keyed by their space-separated label values.
 func counterValues(t *testing.T, gatherer prometheus.Gatherer, name string) map[string]float64 {
 	t.Helper()
 	families, err := gatherer.Gather()
@@ -39,8 +38,8 @@ func counterValues(t *testing.T, gatherer prometheus.Gatherer, name string) map[
 	return values
 }
 
-// gathererOf returns a registry with one metric.
-func gathererOf(c prometheus.Collector) prometheus.Gatherer {
+// newGatherer returns a registry that contains only c.
+func newGatherer(c prometheus.Collector) prometheus.Gatherer {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(c)
 	return registry
@@ -49,11 +48,11 @@ func gathererOf(c prometheus.Collector) prometheus.Gatherer {
 func expectCounts(t *testing.T, name string, got, want map[string]float64) {
 	t.Helper()
 	if !maps.Equal(got, want) {
-		t.Errorf("%s: %v, want %v", name, got, want)
+		t.Errorf("%s: got %v, want %v", name, got, want)
 	}
 }
 
-const twoRules = `name: r
+const metricsRules = `name: r
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
 - {id: large, phase: [pre, in], when: 'payment.amount > 500', advice: deny, reason: {en: d, zh: d}}
@@ -76,7 +75,7 @@ func TestAnswersAreCountedByCause(t *testing.T) {
 	registry := prometheus.NewPedanticRegistry()
 	f := newFixture(t, func(c *Config, _ *check.Config) { c.Metrics = NewMetrics(registry) })
 	f.addListing(f.Members[0], 1, risk.KindPhone, listedPhone)
-	f.activateRules(twoRules)
+	f.activateRules(metricsRules)
 	rules := RuleAnswers{Metrics: f.metrics, View: f.checker.Load}
 	registry.MustRegister(rules)
 
@@ -96,28 +95,28 @@ func TestAnswersAreCountedByCause(t *testing.T) {
 		t.Errorf("%d rules are exported, want 3: also the rule that never matches", n)
 	}
 
-	if causeOf("listing") != causeRule {
+	if causeIndex("listing") != causeRule {
 		t.Error("a rule with the id listing counts as a listing")
 	}
 
-	f.At = f.At.Add(time.Hour) // the data is too old now
+	f.At = f.At.Add(time.Hour) // makes the data stale
 	f.checkPhone("in", 1, cleanPhone)
 	expectCounts(t, "stale", counters("risknet_answers_stale_total"), map[string]float64{"": 1})
 	expectCounts(t, "reasons", counters("risknet_answers_decided_total"), map[string]float64{"rule": 2, "listing": 1, "input": 1, "stale": 1})
 }
 
-// Each new rule set can have other rules. The counters of old rules must not stay in memory.
+// The counters of rules that are no longer active must be dropped.
 func TestOnlyActiveRulesAreCounted(t *testing.T) {
 	f := newFixture(t)
-	f.activateRules(twoRules)
+	f.activateRules(metricsRules)
 	rules := RuleAnswers{Metrics: f.metrics, View: f.checker.Load}
 	f.checkPhone("in", 900, cleanPhone)
-	expectCounts(t, "at first", counterValues(t, gathererOf(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 1, "shadow trial": 1})
-	f.activateRules(strings.Replace(strings.Replace(twoRules, "id: odd", "id: even", 1), "mode: shadow, ", "", 1))
+	expectCounts(t, "at first", counterValues(t, newGatherer(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 1, "shadow trial": 1})
+	f.activateRules(strings.Replace(strings.Replace(metricsRules, "id: odd", "id: even", 1), "mode: shadow, ", "", 1))
 	f.checkPhone("in", 900, cleanPhone)
-	expectCounts(t, "after a new set, with one unchanged rule and one rule that left shadow", counterValues(t, gathererOf(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 2})
+	expectCounts(t, "after a new set, with one unchanged rule and one rule that left shadow", counterValues(t, newGatherer(rules), "risknet_rule_answers_total"), map[string]float64{"on large": 2})
 	for i := range 5 {
-		f.activateRules(strings.ReplaceAll(twoRules, "id: ", fmt.Sprintf("id: r%d-", i)))
+		f.activateRules(strings.ReplaceAll(metricsRules, "id: ", fmt.Sprintf("id: r%d-", i)))
 		f.checkPhone("in", 900, cleanPhone)
 	}
 	if n := testutil.CollectAndCount(rules); n != 3 {
@@ -143,10 +142,10 @@ func TestErrorsAreCountedByCodeAndField(t *testing.T) {
 	expectError(&apiv1.CheckRequest{})
 	f.config.SizeWait = 1
 	expectError(&apiv1.CheckRequest{Subjects: phone, MinSize: 1 << 40})
-	expectCounts(t, "errors", counterValues(t, gathererOf(f.metrics.errors), "risknet_check_errors_total"), map[string]float64{
+	expectCounts(t, "errors", counterValues(t, newGatherer(f.metrics.errors), "risknet_check_errors_total"), map[string]float64{
 		"InvalidArgument payment.phase": 1, "InvalidArgument subjects.kind": 2, "InvalidArgument request": 1, "Unavailable min_size": 1})
-	if all := testutil.ToFloat64(f.metrics.failed); all != 5 {
-		t.Errorf("%v checks failed, want 5", all)
+	if failed := testutil.ToFloat64(f.metrics.failed); failed != 5 {
+		t.Errorf("%v checks failed, want 5", failed)
 	}
 }
 
@@ -165,13 +164,13 @@ func TestOnlyRequestFieldsBecomeLabels(t *testing.T) {
 
 func TestRedisAnswersAreTimed(t *testing.T) {
 	m := NewMetrics(prometheus.NewRegistry())
-	m.countRedisAnswers(&[redisAnswers]uint32{redisListed: 3, redisError: 1}, 4*time.Millisecond)
-	m.countRedisAnswers(&[redisAnswers]uint32{}, time.Hour) // a pipeline without queries
-	found, err := gathererOf(m.redisLatency).Gather()
+	m.countRedisAnswers(&[redisAnswerKinds]uint32{redisListed: 3, redisError: 1}, 4*time.Millisecond)
+	m.countRedisAnswers(&[redisAnswerKinds]uint32{}, time.Hour) // a pipeline without queries
+	families, err := newGatherer(m.redisLatency).Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h := found[0].Metric[0].GetHistogram(); h.GetSampleCount() != 1 || h.GetSampleSum() != 0.001 {
-		t.Errorf("%v", h)
+	if h := families[0].Metric[0].GetHistogram(); h.GetSampleCount() != 1 || h.GetSampleSum() != 0.001 {
+		t.Errorf("got %v, want one sample of 1 ms", h)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fieldError is the error for a request with a wrong field.
+// fieldError is an error about one field of a request.
 type fieldError struct {
 	field string // such as payment.currency
 	err   error
@@ -27,8 +27,8 @@ func newFieldError(field, chinese, english string, args ...any) error {
 	return &fieldError{field, fmt.Errorf("%s: %w", field, bilingual.Errorf(chinese, english, args...))}
 }
 
-// decodeRequest decodes a request and validates its payment. If a field of the payment is wrong, the
-// metrics count this field.
+// decodeRequest decodes a request and validates its payment. It counts invalid fields in the
+// metrics.
 func (s *Service) decodeRequest(q *decodedRequest, request []byte) error {
 	err := q.decode(request)
 	if err == nil && !s.historical {
@@ -46,10 +46,10 @@ func (s *Service) decodeRequest(q *decodedRequest, request []byte) error {
 	return wire.Refuse(codes.InvalidArgument, err)
 }
 
-// validatePayment refuses values that no real payment has, such as an unknown currency or a time in
-// seconds. Otherwise a rule about this currency or time would not match, and the payment would pass.
+// validatePayment refuses implausible values, such as an unknown currency or a time in seconds.
+// Otherwise rules about those fields would not match, and the payment would pass.
 func (s *Service) validatePayment(q *decodedRequest) error {
-	p, ownWords := &q.payment, &s.config.Words
+	p, customWords := &q.payment, &s.config.Words
 	if p.Time != 0 {
 		if err := s.validateTime(p.Time); err != nil {
 			return err
@@ -59,22 +59,22 @@ func (s *Service) validatePayment(q *decodedRequest) error {
 		return nil
 	}
 	switch {
-	case !isKnownCode(p.Currency, risk.Currencies, ownWords.Currency):
+	case !isKnownCode(p.Currency, risk.Currencies, customWords.Currency):
 		return newFieldError("payment.currency", "币种 %q 不在 ISO 4217 中，请填写标准代码（如 CNY），或在 node.yaml 的 words.currency 中登记",
-			"%q is not a currency of ISO 4217; use its code, or name it in words.currency of node.yaml", p.Currency)
-	case !isKnownCode(p.Country, risk.Countries, ownWords.Country):
+			"%q is not a currency of ISO 4217; use its code, or add it to words.currency of node.yaml", p.Currency)
+	case !isKnownCode(p.Country, risk.Countries, customWords.Country):
 		return newFieldError("payment.country", "国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not a country of ISO 3166; use its code, or name it in words.country of node.yaml", p.Country)
-	case !isKnownCode(p.PayerCountry, risk.Countries, ownWords.Country):
+			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.Country)
+	case !isKnownCode(p.PayerCountry, risk.Countries, customWords.Country):
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not a country of ISO 3166; use its code, or name it in words.country of node.yaml", p.PayerCountry)
+			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.PayerCountry)
 	}
 	q.knownCodes.Keep(p)
 	return nil
 }
 
-func isKnownCode(code string, vocabulary *risk.Vocabulary, ownCodes []string) bool {
-	if code == "" || vocabulary.Has(code) || slices.Contains(ownCodes, code) {
+func isKnownCode(code string, vocabulary *risk.Vocabulary, customCodes []string) bool {
+	if code == "" || vocabulary.Has(code) || slices.Contains(customCodes, code) {
 		return true
 	}
 	_, ok := vocabulary.Named(code)
@@ -84,23 +84,23 @@ func isKnownCode(code string, vocabulary *risk.Vocabulary, ownCodes []string) bo
 // minPaymentMillis is a time in September 2001. A smaller number is probably a time in seconds.
 const minPaymentMillis = 1_000_000_000_000
 
-// maxPaymentAhead is the maximum time by which the time of a payment may be in the future. Such times are
-// accepted, because the clock or the time zone of a caller can be wrong.
+// maxPaymentAhead is how far in the future a payment's time may be. It allows for callers with a
+// wrong clock or time zone.
 const maxPaymentAhead = 24 * time.Hour
 
-func (s *Service) validateTime(at int64) error {
-	if at < minPaymentMillis {
+func (s *Service) validateTime(millis int64) error {
+	if millis < minPaymentMillis {
 		return newFieldError("payment.time_ms", "交易时间 %d 对应 %d 年，请填写自 1970 年起的毫秒数，而不是秒数",
-			"%d is in the year %d; give milliseconds since 1970, not seconds", at, time.UnixMilli(at).UTC().Year())
+			"%d is in the year %d; give milliseconds since 1970, not seconds", millis, time.UnixMilli(millis).UTC().Year())
 	}
 	maxAhead := maxPaymentAhead.Milliseconds()
-	if at <= s.checker.Load().Time+maxAhead { // nearly always true, and needs no clock
+	if millis <= s.checker.Load().Time+maxAhead { // fast path that avoids reading the clock
 		return nil
 	}
-	if now := s.config.Now(); at > now.UnixMilli()+maxAhead {
+	if now := s.config.Now(); millis > now.UnixMilli()+maxAhead {
 		return newFieldError("payment.time_ms", "交易时间 %s 比节点时钟（%s）晚一天以上，请核对时间和时区",
 			"%s is more than a day ahead of this node's clock, which says %s; give milliseconds since 1970, in UTC",
-			time.UnixMilli(at).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+			time.UnixMilli(millis).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -123,9 +123,9 @@ func (q *decodedRequest) readAmount() error {
 	return nil
 }
 
-// validateCodes validates the amount and the form of the payment's codes. It changes small letters to
-// capitals instead of refusing them, because a refused check protects nobody. hasKnownCodes is true if
-// these codes were valid in the last payment.
+// validateCodes validates the amount and the format of the payment's codes. It converts lower case
+// to upper case instead of refusing it, because a refused check protects nobody. hasKnownCodes is
+// true if the previous valid payment had the same currency and countries.
 func validateCodes(p *risk.Payment, hasKnownCodes bool) error {
 	switch {
 	case p.Amount < 0:
@@ -145,16 +145,16 @@ func validateCodes(p *risk.Payment, hasKnownCodes bool) error {
 	return nil
 }
 
-// normaliseCode reports whether a code is valid or empty. It changes small letters to capitals if
-// that makes the code valid.
+// normaliseCode reports whether *code is valid or empty. It converts *code to upper case if that
+// makes it valid.
 func normaliseCode(code *string, isValid func(string) bool) bool {
 	if *code == "" || isValid(*code) {
 		return true
 	}
-	capitals := strings.ToUpper(*code)
-	if !isValid(capitals) {
+	upper := strings.ToUpper(*code)
+	if !isValid(upper) {
 		return false
 	}
-	*code = capitals
+	*code = upper
 	return true
 }

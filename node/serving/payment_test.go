@@ -27,9 +27,9 @@ rules:
   - {id: night, phase: in, when: payment.hour == 3, advice: step_up, reason: {en: a, zh: 一}}
 `
 
-// newWordFixture returns a fixture whose clock says noon in Beijing. It has rules about the values of
-// fields such as scene and currency. In the setting words, its institution has defined an additional scene
-// (counter) and an additional currency (PTS).
+// newWordFixture returns a fixture whose clock reads noon in Beijing, with rules about fields such
+// as scene and currency. Its institution has declared the custom scene "counter" and the custom
+// currency PTS.
 func newWordFixture(t *testing.T) *fixture {
 	f := newFixture(t, func(nodeConfig *Config, checks *check.Config) {
 		nodeConfig.Words = config.Words{Scene: []string{"counter"}, Currency: []string{"PTS"}}
@@ -44,7 +44,7 @@ func newWordFixture(t *testing.T) *fixture {
 var wordCases = []struct {
 	name         string
 	payment      apiv1.Payment
-	advice       string // the advice, or the beginning of the error
+	want         string // the advice, or the beginning of the error
 	countedField string // the field in the metrics
 }{
 	{"a scene in capitals", apiv1.Payment{Scene: "OUTBOUND"}, "deny", ""},
@@ -53,13 +53,13 @@ var wordCases = []struct {
 	{"a scene that this institution has defined", apiv1.Payment{Scene: "Counter"}, "allow", ""},
 	{"the channel that the command `risknet bench check` sends", apiv1.Payment{Channel: "netsunion"}, "allow", ""},
 	{"RMB, which means CNY", apiv1.Payment{Currency: "RMB", Amount: 100}, "limit", ""},
-	{"a currency in small letters", apiv1.Payment{Currency: "cny", Amount: 100}, "limit", ""},
+	{"a currency in lower case", apiv1.Payment{Currency: "cny", Amount: 100}, "limit", ""},
 	{"CNH, which does not mean CNY", apiv1.Payment{Currency: "CNH", Amount: 99}, "observe", ""},
-	{"a currency that ISO does not have", apiv1.Payment{Currency: "YUA"}, `payment.currency: "YUA" is not a currency`, "payment.currency"},
+	{"a currency unknown to ISO", apiv1.Payment{Currency: "YUA"}, `payment.currency: "YUA" is not a currency`, "payment.currency"},
 	{"a currency that this institution has defined", apiv1.Payment{Currency: "PTS", Amount: 100}, "allow", ""},
 	{"UK, which means GB", apiv1.Payment{Country: "UK"}, "limit", ""},
-	{"a country that ISO does not have", apiv1.Payment{Country: "XX"}, `payment.country: "XX" is not a country`, "payment.country"},
-	{"a payer's country that ISO does not have", apiv1.Payment{PayerCountry: "EU"}, `payment.payer_country: "EU" is not a country`, "payment.payer_country"},
+	{"a country unknown to ISO", apiv1.Payment{Country: "XX"}, `payment.country: "XX" is not a country`, "payment.country"},
+	{"a payer's country unknown to ISO", apiv1.Payment{PayerCountry: "EU"}, `payment.payer_country: "EU" is not a country`, "payment.payer_country"},
 	{"a code of a wrong length", apiv1.Payment{Country: "CHN"}, `payment.country: "CHN" is not two capital letters`, "payment.country"},
 	{"a time in seconds", apiv1.Payment{TimeMs: 1_772_337_600}, "payment.time_ms: 1772337600 is in the year 1970", "payment.time_ms"},
 	{"a time before 1970", apiv1.Payment{TimeMs: -1}, "payment.time_ms: -1 is in the year 1969", "payment.time_ms"},
@@ -70,19 +70,19 @@ var wordCases = []struct {
 	{"an unknown phase", apiv1.Payment{Phase: "never"}, "payment.phase: ", "payment.phase"},
 }
 
-// newPayeeCheck returns a request about a payment to a payee without listings.
+// newPayeeCheck returns a request for a payment to an unlisted payee.
 func newPayeeCheck(p *apiv1.Payment) *apiv1.CheckRequest {
 	return &apiv1.CheckRequest{Payment: p, Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: "+8613800138000"}}}
 }
 
-// englishText returns the English text of an error. The error must also have a Chinese text, with the same
-// value in quotation marks.
+// englishText returns an error's English text. It also verifies that the error has a Chinese text
+// that quotes the same value.
 func englishText(t *testing.T, name string, err error) string {
 	t.Helper()
 	english := status.Convert(err).Message()
 	chinese := bilingual.Chinese(err)
 	if quoted := regexp.MustCompile(`"[^"]+"`).FindString(english); chinese == "" || !strings.Contains(chinese, quoted) {
-		t.Errorf("%s: %q is %q in Chinese", name, english, chinese)
+		t.Errorf("%s: the error %q has the mismatching Chinese text %q", name, english, chinese)
 	}
 	return english
 }
@@ -103,8 +103,8 @@ func TestPaymentCodesAreAcceptedNotedOrRefused(t *testing.T) {
 		if err != nil {
 			got = englishText(t, test.name, err)
 		}
-		if !strings.HasPrefix(got, test.advice) {
-			t.Errorf("%s: %q, want %q; %v", test.name, got, test.advice, resp.GetReasons())
+		if !strings.HasPrefix(got, test.want) {
+			t.Errorf("%s: %q, want %q; %v", test.name, got, test.want, resp.GetReasons())
 		}
 		if test.countedField == "" && testutil.CollectAndCount(f.metrics.notedFields) != countedFields {
 			t.Errorf("%s: a field is counted", test.name)
@@ -122,13 +122,13 @@ func TestDecimalAmountsAreAcceptedOrRefused(t *testing.T) {
 		payment *apiv1.Payment
 		want    string // the advice, or the beginning of the error
 	}{
-		"a yuan":                      {&apiv1.Payment{AmountDecimal: "1.00", Currency: "CNY"}, "limit"},
-		"less than a yuan":            {&apiv1.Payment{AmountDecimal: "0.99", Currency: "CNY"}, "allow"},
-		"a currency in small letters": {&apiv1.Payment{AmountDecimal: "1", Currency: "rmb"}, "limit"},
-		"two equal amounts":           {&apiv1.Payment{AmountDecimal: "1.5", Amount: 150, Currency: "CNY"}, "limit"},
-		"two different amounts":       {&apiv1.Payment{AmountDecimal: "1.50", Amount: 1, Currency: "CNY"}, `payment.amount_decimal: "1.50" is 150 in minor units, but amount says 1;`},
-		"no currency":                 {&apiv1.Payment{AmountDecimal: "0.00"}, "payment.currency: is empty; an amount needs"},
-		"an unknown currency":         {&apiv1.Payment{AmountDecimal: "1.50", Currency: "YUA"}, `payment.currency: "YUA" is not a currency`},
+		"a yuan":                   {&apiv1.Payment{AmountDecimal: "1.00", Currency: "CNY"}, "limit"},
+		"less than a yuan":         {&apiv1.Payment{AmountDecimal: "0.99", Currency: "CNY"}, "allow"},
+		"a currency in lower case": {&apiv1.Payment{AmountDecimal: "1", Currency: "rmb"}, "limit"},
+		"two equal amounts":        {&apiv1.Payment{AmountDecimal: "1.5", Amount: 150, Currency: "CNY"}, "limit"},
+		"two different amounts":    {&apiv1.Payment{AmountDecimal: "1.50", Amount: 1, Currency: "CNY"}, `payment.amount_decimal: "1.50" is 150 in minor units, but amount says 1;`},
+		"no currency":              {&apiv1.Payment{AmountDecimal: "0.00"}, "payment.currency: is empty; an amount needs"},
+		"an unknown currency":      {&apiv1.Payment{AmountDecimal: "1.50", Currency: "YUA"}, `payment.currency: "YUA" is not a currency`},
 		"a currency that the institution has defined": {&apiv1.Payment{AmountDecimal: "1.50", Currency: "PTS"}, `payment.amount_decimal: "1.50" cannot be read`},
 		"too many decimals":                           {&apiv1.Payment{AmountDecimal: "1.505", Currency: "CNY"}, `payment.amount_decimal: "1.505" has 3 decimals, but CNY has 2`},
 		"a refund":                                    {&apiv1.Payment{AmountDecimal: "-1.50", Currency: "CNY"}, `payment.amount_decimal: "-1.50" is not an amount`},
@@ -168,11 +168,11 @@ func TestRulesUseTheNodesTimeForAPaymentWithoutATime(t *testing.T) {
 	f.checker.SetFresh(f.At)
 	resp, err := f.Answer(t.Context(), newPayeeCheck(&apiv1.Payment{Phase: "in"}), nodeCaller)
 	if err != nil || resp.Advice != "step_up" {
-		t.Errorf("%v, %v", resp, err)
+		t.Errorf("got %v, %v; want step_up", resp, err)
 	}
 }
 
-// Nodes accepted these payments years ago, so Historical must accept them.
+// Nodes used to accept these payments, so Historical must too.
 func TestHistoricalAcceptsOldTimesAndCodes(t *testing.T) {
 	f := newWordFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)

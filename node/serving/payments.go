@@ -5,16 +5,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PaymentCounter counts payments, so that the node can notice when it stops more payments than usual;
-// see package usual. Its methods must take no lock, because they are called during checks.
+// PaymentCounter counts payments, so that the node notices when it stops more of them than usual;
+// see package usual. Its methods run during checks, so they must not take locks.
 type PaymentCounter interface {
-	// Count adds the answers to one request, which can contain many checks. certain and uncertain have the number of
-	// answers for each advice. An answer is uncertain if the data of this node is old or damaged, or if an unreadable
-	// field has made the advice stricter. Uncertain answers are not compared with the usual number of answers, because
-	// they say nothing about listings and rules.
+	// Count adds the answers to one request, counted by advice. An answer is uncertain if it was
+	// caused by stale or damaged data, or by an unreadable field. Uncertain answers are counted
+	// separately, because they say nothing about listings and rules.
 	Count(institution string, certain, uncertain *[risk.Deny + 1]uint32)
-	// RecordStoppedPayment records a payment whose advice was stricter than observe. It must copy the data that it
-	// needs later, because the next check overwrites the query and the verdict.
+	// RecordStoppedPayment records a payment whose advice was stricter than observe. It must not
+	// retain q or v, because the next check overwrites them.
 	RecordStoppedPayment(q *check.Query, v *risk.Verdict)
 }
 
@@ -24,7 +23,7 @@ func (s *Service) countPayment(scratch *checkScratch) {
 	if s.config.Payments == nil || !scratch.isServed || q.Payment.Purpose != risk.PurposeScreening || !v.Advice.Valid() {
 		return
 	}
-	if v.Stale || v.Advice > risk.Observe && !isDecidedByReport(v) {
+	if v.Stale || v.Advice > risk.Observe && !hasCertainCause(v) {
 		scratch.uncertain[v.Advice]++
 		return
 	}
@@ -34,10 +33,10 @@ func (s *Service) countPayment(scratch *checkScratch) {
 	scratch.payments[v.Advice]++
 }
 
-// isDecidedByReport reports whether the advice follows from a listing, a rule or an exception (the institution's own
-// advice about a subject). It returns false if only old data, damaged data, an error or an unreadable field has led to
-// the advice.
-func isDecidedByReport(v *risk.Verdict) bool {
+// hasCertainCause reports whether the advice comes from a listing, a rule or the institution's
+// local override. It returns false if the only causes are stale or damaged data, an error or an
+// unreadable field.
+func hasCertainCause(v *risk.Verdict) bool {
 	for i := range v.Reasons {
 		if v.Reasons[i].Advice != v.Advice {
 			continue

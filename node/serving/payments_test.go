@@ -15,23 +15,23 @@ type recordedPayments struct {
 	stoppedPayments int
 }
 
-func (b *recordedPayments) Count(_ string, certain, uncertain *[risk.Deny + 1]uint32) {
-	b.calls++
+func (r *recordedPayments) Count(_ string, certain, uncertain *[risk.Deny + 1]uint32) {
+	r.calls++
 	for advice := range certain {
-		b.answers[advice] += certain[advice]
-		b.uncertain[advice] += uncertain[advice]
+		r.answers[advice] += certain[advice]
+		r.uncertain[advice] += uncertain[advice]
 	}
 }
 
-func (b *recordedPayments) RecordStoppedPayment(*check.Query, *risk.Verdict) { b.stoppedPayments++ }
+func (r *recordedPayments) RecordStoppedPayment(*check.Query, *risk.Verdict) { r.stoppedPayments++ }
 
-// Three answers are strict because of a listing, a rule or an exception. Four answers are strict only
-// because the node has old or damaged data, an error or an unreadable field, so they are uncertain.
+// Three denials come from a listing, a rule and a local override. Four come from stale data,
+// damaged data, an error and an unreadable field, so they count as uncertain.
 func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	recorded := &recordedPayments{}
 	s := &Service{config: Config{Payments: recorded}}
 	scratch := &checkScratch{caller: identity.Identity{Institution: "member"}, isServed: true}
-	verdictOf := func(rule string, advice risk.Advice) *risk.Verdict {
+	newVerdict := func(rule string, advice risk.Advice) *risk.Verdict {
 		return &risk.Verdict{Advice: advice, Stale: rule == risk.ReasonStale, Reasons: []risk.Reason{{Rule: "weak", Advice: risk.Observe}, {Rule: rule, Advice: advice}}}
 	}
 	count := func(purpose risk.Purpose, v *risk.Verdict) {
@@ -39,13 +39,13 @@ func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 		s.countPayment(scratch)
 	}
 	for _, rule := range []string{"", "velocity", risk.ReasonOverride, risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput} {
-		count(risk.PurposeScreening, verdictOf(rule, risk.Deny))
+		count(risk.PurposeScreening, newVerdict(rule, risk.Deny))
 	}
 	count(risk.PurposeScreening, &risk.Verdict{Advice: risk.Allow})
-	count(risk.PurposeScreening, verdictOf("weak", risk.Observe))
-	count(risk.PurposeOnboarding, verdictOf("", risk.Deny))
+	count(risk.PurposeScreening, newVerdict("weak", risk.Observe))
+	count(risk.PurposeOnboarding, newVerdict("", risk.Deny))
 	s.flushPayments(scratch)
-	s.flushPayments(scratch) // a message without payments
+	s.flushPayments(scratch) // nothing is left to flush
 	scratch.isServed = false
 	count(risk.PurposeScreening, &risk.Verdict{Advice: risk.Allow})
 	s.flushPayments(scratch)

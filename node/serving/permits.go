@@ -12,23 +12,22 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Permits has the products, such as App payment, that each acquirer is allowed to use for its merchants. A
-// lookup takes no lock, reads nothing from disk and allocates nothing, because rules need it during a check.
+// Permits records which products, such as App payment, each acquirer may offer to its merchants.
+// Lookups run during checks, so they neither lock, allocate nor read from disk.
 type Permits struct {
-	acquirers atomic.Pointer[map[string]*acquirer] // by each of their names and codes
-	lastEnd   atomic.Int64                         // end of the last permission, in Unix milliseconds
+	acquirers atomic.Pointer[map[string]*acquirer] // keyed by every name and code
+	lastEnd   atomic.Int64                         // latest expiry of any permission, in Unix ms
 }
 
-// acquirer has the products of one acquirer.
+// acquirer holds one acquirer's permitted products over time.
 type acquirer struct {
 	code      string
 	isRetired bool
-	terms     []term
+	periods   []permitPeriod
 }
 
-// term is a period in which an acquirer is allowed to use the same products. It ends when the next
-// permission ends.
-type term struct {
+// permitPeriod is a period in which an acquirer's set of permitted products is constant.
+type permitPeriod struct {
 	until    int64
 	products string // ids, separated by spaces
 }
@@ -53,9 +52,9 @@ func (p *Permits) Load(st *store.Store) error {
 	byName := map[string]*acquirer{}
 	for i := range codes.List {
 		if entry := &codes.List[i]; entry.Kinds.Has(risk.KindMerchant) {
-			found := &acquirer{code: entry.Code(), isRetired: entry.Names[0].RetiredAt != 0, terms: termsOf(granted[entry.Code()])}
+			info := &acquirer{code: entry.Code(), isRetired: entry.Names[0].RetiredAt != 0, periods: computePeriods(granted[entry.Code()])}
 			for _, name := range entry.Names {
-				byName[name.Name] = found
+				byName[name.Name] = info
 			}
 		}
 	}
@@ -67,8 +66,8 @@ func (p *Permits) Load(st *store.Store) error {
 // hasPermissionAt reports whether any acquirer has a permission at the time now.
 func (p *Permits) hasPermissionAt(now int64) bool { return now < p.lastEnd.Load() }
 
-// termsOf returns the terms that follow from an acquirer's permissions, in the order of time.
-func termsOf(granted []*risk.Permit) (terms []term) {
+// computePeriods converts an acquirer's permissions to periods, in chronological order.
+func computePeriods(granted []*risk.Permit) (periods []permitPeriod) {
 	slices.SortStableFunc(granted, func(a, b *risk.Permit) int { return cmp.Compare(a.Until, b.Until) })
 	for i, permit := range granted {
 		if i > 0 && permit.Until == granted[i-1].Until {
@@ -79,23 +78,23 @@ func termsOf(granted []*risk.Permit) (terms []term) {
 			ids = append(ids, later.Product)
 		}
 		slices.Sort(ids)
-		terms = append(terms, term{permit.Until, strings.Join(ids, " ")})
+		periods = append(periods, permitPeriod{permit.Until, strings.Join(ids, " ")})
 	}
-	return terms
+	return periods
 }
 
-// Acquirer returns the code of the acquirer with a name, and whether this acquirer was retired. The code
-// is empty if no acquirer has this name.
+// Acquirer returns the code of the acquirer with the given name, and reports whether it is retired.
+// The code is empty if the name is unknown.
 func (p *Permits) Acquirer(name string) (code string, retired bool) {
-	if found := p.find(name); found != nil {
-		return found.code, found.isRetired
+	if info := p.find(name); info != nil {
+		return info.code, info.isRetired
 	}
 	return "", false
 }
 
 func (p *Permits) find(name string) *acquirer {
-	if all := p.acquirers.Load(); all != nil {
-		return (*all)[name]
+	if byName := p.acquirers.Load(); byName != nil {
+		return (*byName)[name]
 	}
 	return nil
 }
@@ -103,21 +102,21 @@ func (p *Permits) find(name string) *acquirer {
 // ProductsOf returns the ids of the products that an acquirer is allowed to use at the time now, separated
 // by spaces.
 func (p *Permits) ProductsOf(name string, now int64) string {
-	found := p.find(name)
-	if found == nil || found.isRetired {
+	info := p.find(name)
+	if info == nil || info.isRetired {
 		return ""
 	}
-	for i := range found.terms {
-		if now < found.terms[i].until {
-			return found.terms[i].products
+	for i := range info.periods {
+		if now < info.periods[i].until {
+			return info.periods[i].products
 		}
 	}
 	return ""
 }
 
-// Products returns the products that the payee's acquirer is allowed to use. The merchant's identifier
-// begins with the acquirer's code. If a program sends hashes (tokens) instead of the identifier, it also
-// sends the code.
+// Products returns the products that the payee's acquirer may use. The acquirer's code is the
+// prefix of the merchant's identifier. A client that sends only hashes of the identifier sends the
+// code separately.
 func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	scratch, ok := q.Origin.(*checkScratch)
 	if !ok || !k.Permits.hasPermissionAt(now) {

@@ -21,7 +21,7 @@ rules:
     reason: {en: App payment is not open., zh: 未开通 App 支付。}
 `
 
-// permitProduct permits a product to an acquirer for some days.
+// permitProduct grants an acquirer a product for the given number of days.
 func (f *fixture) permitProduct(product, acquirer string, days int) {
 	f.t.Helper()
 	f.Apply(f.Hub, &risk.Permits{Changes: []risk.PermitChange{{Product: product, Acquirer: acquirer, Act: risk.GrantPermit,
@@ -41,7 +41,8 @@ func TestRulesReadTheProductsOfThePayeesAcquirer(t *testing.T) {
 		s.Tokens, s.Acquirer = []*apiv1.AskedToken{{Epoch: 1, Token: make([]byte, 16)}}, acquirer
 		return s
 	}
-	// want has the advice for each subject. "noted" means that the answer says that the acquirer is unknown.
+	// want maps each subject to its advice. The suffix "noted" expects a warning that the acquirer
+	// is unknown.
 	expect := func(when string, want map[*apiv1.Subject]string) {
 		t.Helper()
 		for subject, advice := range want {
@@ -82,7 +83,7 @@ func TestEachPermissionEndsAtItsDate(t *testing.T) {
 		f.keys.Permits.ProductsOf(acquirer, now)
 	}
 	if n := testing.AllocsPerRun(100, lookup); n != 0 {
-		t.Errorf("a lookup makes %v allocations", n)
+		t.Errorf("got %v allocations per lookup, want 0", n)
 	}
 	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 2, List: []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant,
 		Names: []risk.InstitutionName{{Name: "0102", RetiredAt: now}}}}}}, nil, nil)
@@ -91,7 +92,7 @@ func TestEachPermissionEndsAtItsDate(t *testing.T) {
 	}
 }
 
-// Bears must return the advice of the listings, although a rule denies all payments.
+// Bears must return the listings' advice, even though a rule denies all payments.
 func TestBearsIgnoresRules(t *testing.T) {
 	f := newFixture(t)
 	f.activateRules(strings.Replace(appRule, "merchant.present && payment.products_in_use", "payment.amount >= 0", 1))
@@ -106,6 +107,6 @@ func TestBearsIgnoresRules(t *testing.T) {
 	}
 	f.At = f.At.Add(time.Hour)
 	if _, _, err := f.Bears(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "out of touch") {
-		t.Errorf("a stale node answers %v", err)
+		t.Errorf("stale node: got %v, want an out of touch error", err)
 	}
 }

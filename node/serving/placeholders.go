@@ -9,9 +9,10 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Nobody reports whether a listed value identifies no single person or company. It can be a placeholder such as "null",
-// or a mail provider; see [token.Nobody]. If a request has only the token (keyed hash) of the value, Nobody compares it
-// with the tokens of all such values.
+// Nobody reports whether a listed value is unspecific, meaning that it identifies no single person
+// or company. Examples are placeholders such as "null" and the domains of mail providers; see
+// [token.Nobody]. If the request contains only the value's token (keyed hash), the token is
+// compared with those of all known unspecific values.
 func (k *Keys) Nobody(q *check.Query, subject int, asked *risk.Asked) (check.Note, bool) {
 	queried := &q.Subjects[subject]
 	value := ""
@@ -31,18 +32,17 @@ func unspecificNote(subject int, reason token.Nobody) check.Note {
 		TextZH: "该值" + reason.Chinese() + "，成员机构对其的报送不计入"}
 }
 
-// unspecificReason returns the reason why a value is unspecific, which means that it identifies no single person or
-// company. It returns token.Somebody if the value is specific.
+// unspecificReason returns why a value is unspecific, or token.Somebody if it is specific.
 func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.Asked) token.Nobody {
 	if value != "" {
 		if reason, isKnown := k.quickUnspecificReason(kind, value, asked); isKnown {
 			return reason
 		}
-		normal, err := token.Normalise(kind, value)
+		normalised, err := token.Normalise(kind, value)
 		if err != nil {
 			return token.Somebody
 		}
-		return token.NobodyAsked(normal, *asked)
+		return token.NobodyAsked(normalised, *asked)
 	}
 	reason := k.unspecificTokens.reasons[*asked]
 	if reason == token.MailProvider && kind != risk.KindEmail {
@@ -51,11 +51,11 @@ func (k *KeyState) unspecificReason(kind risk.Kind, value string, asked *risk.As
 	return reason
 }
 
-// quickUnspecificReason is like unspecificReason, but does not compute the normal form of the identifier. If it cannot
-// find the reason without the normal form, isKnown is false. This saves much time if many values are listed.
+// quickUnspecificReason is a fast path for unspecificReason that avoids normalising the identifier.
+// isKnown is false if it cannot decide.
 func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *risk.Asked) (reason token.Nobody, isKnown bool) {
 	switch kind {
-	case risk.KindDomain, risk.KindEmail, risk.KindURL: // 163.com has a number, but is a mail provider
+	case risk.KindDomain, risk.KindEmail, risk.KindURL: // 163.com contains digits, but is a mail provider
 		return token.Somebody, false
 	}
 	switch {
@@ -69,9 +69,9 @@ func (k *KeyState) quickUnspecificReason(kind risk.Kind, value string, asked *ri
 	return token.Somebody, token.HasNumber(value)
 }
 
-// notePayeeMissing adds a note to the answer if all identifiers of the payee are placeholders, because
-// no listing of the payee can be found then. It ignores the payer, because many programs send a
-// placeholder for the payer's device.
+// notePayeeMissing adds a warning if all of the payee's identifiers are placeholders, because no
+// listing can then be found. It ignores the payer, because many clients send a placeholder for the
+// payer's device.
 func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys *KeyState) {
 	firstMissing := -1
 	for i := range decoded.subjects {
@@ -92,11 +92,11 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 	}
 }
 
-// isValueMissing reports whether a subject has a placeholder, or an address in a private network, instead of an
-// identifier. asked has the tokens of the subject.
-func (k *KeyState) isValueMissing(subject *requestSubject, asked []risk.Asked) bool {
-	for i := range asked {
-		if a := &asked[i]; a.Kind == subject.kind && k.unspecificTokens.isValueMissing(a) {
+// isValueMissing reports whether a subject's value is a placeholder or a private address. tokens
+// holds the subject's tokens.
+func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.Asked) bool {
+	for i := range tokens {
+		if a := &tokens[i]; a.Kind == subject.kind && k.unspecificTokens.isValueMissing(a) {
 			return true
 		}
 	}
@@ -108,21 +108,21 @@ func (k *KeyState) isValueMissing(subject *requestSubject, asked []risk.Asked) b
 	case token.HasNumber(subject.value):
 		return false
 	}
-	normal, err := token.Normalise(subject.kind, subject.value)
-	return err == nil && countsAsMissing(token.NobodyOf(normal))
+	normalised, err := token.Normalise(subject.kind, subject.value)
+	return err == nil && countsAsMissing(token.NobodyOf(normalised))
 }
 
-// countsAsMissing reports whether a value counts as missing for this reason. The domain of a mail
-// provider does not count as missing, because the mail provider itself can be a payee.
+// countsAsMissing reports whether a value that is unspecific for this reason counts as missing. A
+// mail provider's domain does not, because the provider itself can be a payee.
 func countsAsMissing(reason token.Nobody) bool {
 	return reason == token.Placeholder || reason == token.Unrouted
 }
 
-// unspecificTokens has the tokens of values that identify no single person or company.
+// unspecificTokens holds the tokens of all known unspecific values.
 type unspecificTokens struct {
 	reasons map[risk.Asked]token.Nobody
-	// For each token whose value counts as missing, one bit in missing is set. The first bytes of the
-	// token select the bit. If a bit is not set, no lookup in the map is necessary.
+	// missing is a bit filter over the tokens that count as missing, indexed by missingBit. A clear
+	// bit saves the map lookup.
 	missing [1 << missingBits / 64]uint64
 }
 
@@ -132,23 +132,23 @@ func missingBit(t *risk.Token) uint32 {
 	return (uint32(t[0])<<16 | uint32(t[1])<<8 | uint32(t[2])) & (1<<missingBits - 1)
 }
 
-func (n *unspecificTokens) isValueMissing(a *risk.Asked) bool {
+func (set *unspecificTokens) isValueMissing(a *risk.Asked) bool {
 	bit := missingBit(&a.Token)
-	return n.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(n.reasons[*a])
+	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*a])
 }
 
-// loadUnspecificTokens returns the tokens of values that identify no single person or company. If the keys are
-// the same as in previous, it uses the tokens of previous, to save time while many reports are applied.
+// loadUnspecificTokens computes the tokens of all known unspecific values. It reuses previous if
+// the keys are unchanged, because it runs often during large imports.
 func loadUnspecificTokens(ring *token.Keyring, previous *KeyState) *unspecificTokens {
 	if previous != nil && slices.Equal(previous.Ring.Epochs(), ring.Epochs()) {
 		return previous.unspecificTokens
 	}
-	n := &unspecificTokens{reasons: ring.NobodyTokens()}
-	for asked, reason := range n.reasons {
+	set := &unspecificTokens{reasons: ring.NobodyTokens()}
+	for asked, reason := range set.reasons {
 		if countsAsMissing(reason) {
 			bit := missingBit(&asked.Token)
-			n.missing[bit/64] |= 1 << (bit % 64)
+			set.missing[bit/64] |= 1 << (bit % 64)
 		}
 	}
-	return n
+	return set
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Two members have listed placeholders and mail providers. These listings must not stop a payment. This
-// must be so if a program sends the value, if it sends tokens, and if it is a Redis client.
+// Two members list placeholders and mail providers. These listings must not stop a payment, whether
+// the client sends values, sends tokens or uses Redis.
 func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 	f := newFixture(t)
 	for _, author := range f.Members {
@@ -42,7 +42,7 @@ func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 			t.Errorf("SISMEMBER risk:%s %s: %v, %v", test.kind, test.value, listed, err)
 		}
 		if test.kind == "merchant" {
-			continue // the tokens of a merchant do not show a placeholder
+			continue // a merchant's token does not reveal a placeholder
 		}
 		tokens, err := f.keys.Current().Ring.Ask(nil, kind, test.value, f.keys.Current().Scopes)
 		if err != nil {
@@ -62,16 +62,16 @@ func TestListedPlaceholdersStopNoPayment(t *testing.T) {
 	}
 }
 
-// If all identifiers of a payee are placeholders, the answer must be stricter than allow, and have a
-// reason. A placeholder for the payer does not matter.
+// If all of a payee's identifiers are placeholders, the advice must be stricter than allow and come
+// with a reason. A placeholder for the payer is harmless.
 func TestPayeeWithOnlyPlaceholdersIsMissing(t *testing.T) {
 	f := newStrictFixture(t)
 	newSubject := func(role, kind, value string) *apiv1.Subject {
 		return &apiv1.Subject{Role: role, Kind: kind, Value: value}
 	}
 	for name, c := range map[string]struct {
-		subjects []*apiv1.Subject
-		advice   string
+		subjects   []*apiv1.Subject
+		wantAdvice string
 	}{
 		"a device":                                 {[]*apiv1.Subject{newSubject("payee", "device", "NULL")}, "limit"},
 		"a masked account":                         {[]*apiv1.Subject{newSubject("payee", "account", "102/6222****1234")}, "limit"},
@@ -88,16 +88,16 @@ func TestPayeeWithOnlyPlaceholdersIsMissing(t *testing.T) {
 		payment := &apiv1.Payment{Amount: 100, Currency: "CNY"}
 		for method, check := range f.grpcMethods() {
 			a, err := check(&apiv1.CheckRequest{Payment: payment, Subjects: c.subjects})
-			if err != nil || a.Advice != c.advice || !slices.ContainsFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Advice == c.advice }) && c.advice != "allow" {
-				t.Errorf("%s: %s: %v, %v; want %s", method, name, a, err, c.advice)
+			if err != nil || a.Advice != c.wantAdvice || !slices.ContainsFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Advice == c.wantAdvice }) && c.wantAdvice != "allow" {
+				t.Errorf("%s: %s: %v, %v; want %s", method, name, a, err, c.wantAdvice)
 			}
 		}
 		asTokens := &apiv1.CheckRequest{Payment: payment, ScopesVersion: f.keys.Current().ScopesVersion}
 		for _, s := range c.subjects {
 			asTokens.Subjects = append(asTokens.Subjects, f.toTokens(s))
 		}
-		if a, err := f.grpcMethods()["Check"](asTokens); name != "an empty mailbox at a company" && (err != nil || a.Advice != c.advice) {
-			t.Errorf("as tokens: %s: %v, %v; want %s", name, a, err, c.advice)
+		if a, err := f.grpcMethods()["Check"](asTokens); name != "an empty mailbox at a company" && (err != nil || a.Advice != c.wantAdvice) {
+			t.Errorf("as tokens: %s: %v, %v; want %s", name, a, err, c.wantAdvice)
 		}
 	}
 }
@@ -106,15 +106,15 @@ func TestPayeeWithOnlyPlaceholdersIsMissing(t *testing.T) {
 func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	f.t.Helper()
 	kind, _ := risk.ParseKind(s.Kind)
-	normal, err := token.Normalise(kind, s.Value)
+	normalised, err := token.Normalise(kind, s.Value)
 	if err != nil {
 		f.t.Fatal(err)
 	}
 	out, keys := &apiv1.Subject{Kind: s.Kind, Role: s.Role}, f.keys.Current()
-	normal = token.Askable(normal)
-	tokens := keys.Ring.AskSubject(nil, normal, keys.Scopes)
+	normalised = token.Askable(normalised)
+	tokens := keys.Ring.AskSubject(nil, normalised, keys.Scopes)
 	if len(tokens) == 0 {
-		tokens = append(tokens, keys.Ring.ListSubject(normal))
+		tokens = append(tokens, keys.Ring.ListSubject(normalised))
 	}
 	for _, a := range tokens {
 		out.Tokens = append(out.Tokens, &apiv1.AskedToken{Kind: a.Kind.String(), Scope: wire.Scope(a.Scope), Epoch: uint32(a.Epoch), Token: a.Token[:]})
@@ -122,11 +122,11 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	return out
 }
 
-// quickUnspecificReason must return the same reason as token.NobodyAsked, which gets the normal form.
+// The fast path quickUnspecificReason must agree with token.NobodyAsked.
 func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 	f := newFixture(t)
 	keys := f.keys.Current()
-	decided := 0
+	fastPathCount := 0
 	for _, value := range []string{"NULL", "n/a", "无", "000000", "111111", "0123456789abcdef", "02:00:00:00:00:00", "9774d56d682e549c", "real-device", "key:000000000017",
 		"+86 138 0013 8000", "13800138000", "10.0.0.6", "203.0.113.7", "192.0.2.0/24", "::1", "jialian/000000", "48021000/0000017", "6222020000000000", "622202******1234",
 		"CN-ID/11010519491231002X", "name/Jennifer Null", "91350211M000100Y43", "163.com", "a1@163.com", "https://com.cn/1"} {
@@ -144,12 +144,12 @@ func TestQuickUnspecificReasonAgreesWithTheNormalForm(t *testing.T) {
 				if want := token.NobodyAsked(s, tokens[i]); isKnown && reason != want {
 					t.Errorf("%s %q: %q, want %q", kind, value, reason, want)
 				} else if isKnown {
-					decided++
+					fastPathCount++
 				}
 			}
 		}
 	}
-	if decided < 50 {
-		t.Errorf("only %d values were decided without the normal form", decided)
+	if fastPathCount < 50 {
+		t.Errorf("only %d values were decided without the normal form", fastPathCount)
 	}
 }

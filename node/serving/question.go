@@ -9,17 +9,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// decodedRequest is a decoded CheckRequest. It does not use the generated protobuf code, because creating about twenty
-// messages for each request would take longer than the check itself. The next request uses the same memory. The
-// strings in decodedRequest use the memory of the encoded request, which must not change until the answer is written.
-// If a string is needed for longer, it must be copied.
+// decodedRequest is a decoded CheckRequest. It is reused for the next request. The decoder is
+// hand-written, because the generated code allocates about twenty messages per request and takes
+// longer than the check itself.
+//
+// Its strings alias the encoded request, which must not change until the answer is written. Copy
+// any string that must live longer.
 type decodedRequest struct {
 	requestContent
 	knownCodes    risk.PaymentWords // codes of the last valid payment
 	hasKnownCodes bool              // this payment has the same codes
 }
 
-// requestContent has the content of one request.
+// requestContent holds the fields that are reset for each request.
 type requestContent struct {
 	payment       risk.Payment
 	amountText    string // an amount such as 12.50, which replaces payment.Amount
@@ -35,9 +37,9 @@ type requestContent struct {
 	noSubjects    bool // the caller confirms that there are no subjects
 }
 
-// requestSubject is a subject of a request, such as the payee. value has its identifier. If the caller has sent tokens
-// (keyed hashes) instead, they are in requestContent.tokens[from:to]. If the caller could not read the identifier,
-// unreadable is true, and value says why.
+// requestSubject is a subject of a request, such as the payee. value is normally its identifier. If
+// the caller sent tokens (keyed hashes) instead, they are requestContent.tokens[from:to]. If
+// unreadable is true, the caller could not parse the identifier, and value holds the explanation.
 type requestSubject struct {
 	kind       risk.Kind
 	role       risk.Role
@@ -47,87 +49,86 @@ type requestSubject struct {
 	from, to   int
 }
 
-// maxUnreadBytes is the maximum length of the field unread, in which a caller says why it could not read
-// an identifier.
+// maxUnreadBytes is the maximum length of the field "unread", in which a caller explains why it
+// could not parse an identifier.
 const maxUnreadBytes = 255
 
-// The numbers of the fields come from check.proto and common.proto.
+// The field numbers below come from check.proto and common.proto.
 
-// decode decodes a request. It refuses unknown fields, because the caller would think that they had
-// an effect.
+// decode decodes a request. It refuses unknown fields, so that a caller does not wrongly assume
+// that they took effect.
 func (q *decodedRequest) decode(data []byte) error {
 	q.requestContent = requestContent{subjects: q.subjects[:0], tokens: q.tokens[:0]}
-	f := fieldReader{message: "CheckRequest", rest: data}
-	for f.next() {
-		switch f.number {
+	fields := fieldReader{messageName: "CheckRequest", rest: data}
+	for fields.next() {
+		switch fields.number {
 		case 1:
-			payment := f.bytes()
+			payment := fields.bytes()
 			q.hasPayment = q.hasPayment || len(payment) > 0
-			f.setError(q.readPayment(payment))
+			fields.setError(q.readPayment(payment))
 		case 2:
 			if len(q.subjects) >= risk.MaxSubjects {
 				return bilingual.Errorf("主体过多，每次查询最多 %[2]d 个", "subjects: more than %d are given; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 			}
-			if err := q.readSubject(f.bytes()); err != nil {
+			if err := q.readSubject(fields.bytes()); err != nil {
 				return fmt.Errorf("subjects[%d].%w", len(q.subjects), err)
 			}
 		case 3:
-			q.minSize = f.varint()
+			q.minSize = fields.varint()
 		case 4:
-			q.maxAgeMillis = int64(f.varint())
+			q.maxAgeMillis = int64(fields.varint())
 		case 5:
-			q.scopesVersion = f.varint()
+			q.scopesVersion = fields.varint()
 		case 6:
-			q.explain = f.varint() != 0
+			q.explain = fields.varint() != 0
 		case 7:
-			q.noSubjects = f.varint() != 0
+			q.noSubjects = fields.varint() != 0
 		default:
-			f.setUnknown()
+			fields.failUnknownField()
 		}
 	}
-	if f.err != nil {
-		return f.err
+	if fields.err != nil {
+		return fields.err
 	}
 	return q.completePayment()
 }
 
 func (q *decodedRequest) readPayment(data []byte) error {
-	f, p := fieldReader{message: "Payment", rest: data}, &q.payment
-	for f.next() {
-		switch f.number {
+	fields, p := fieldReader{messageName: "Payment", rest: data}, &q.payment
+	for fields.next() {
+		switch fields.number {
 		case 1:
-			p.TransactionID = f.text()
+			p.TransactionID = fields.text()
 		case 2:
-			p.Time = int64(f.varint())
+			p.Time = int64(fields.varint())
 		case 3:
-			p.Amount = int64(f.varint())
+			p.Amount = int64(fields.varint())
 		case 4:
-			p.Currency = f.text()
+			p.Currency = fields.text()
 		case 5:
-			p.MCC = f.text()
+			p.MCC = fields.text()
 		case 6:
-			p.Channel = f.text()
+			p.Channel = fields.text()
 		case 7:
-			p.Scene = f.text()
+			p.Scene = fields.text()
 		case 8:
-			p.Country = f.text()
+			p.Country = fields.text()
 		case 9:
-			p.PayerCountry = f.text()
+			p.PayerCountry = fields.text()
 		case 10:
-			q.phase = f.text()
+			q.phase = fields.text()
 		case 11:
-			q.purpose = f.text()
+			q.purpose = fields.text()
 		case 12:
-			q.amountText = f.text()
+			q.amountText = fields.text()
 		default:
-			f.setUnknown()
+			fields.failUnknownField()
 		}
 	}
-	return f.err
+	return fields.err
 }
 
-// completePayment reads the phase, the purpose and the transaction id, after all fields of the
-// payment were found.
+// completePayment parses and validates the payment's fields once all of them have been read.
 func (q *decodedRequest) completePayment() (err error) {
 	p := &q.payment
 	p.Phase, p.Purpose = risk.PhasePre, risk.PurposeScreening
@@ -152,29 +153,29 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
 	data = q.readShortTokens(data)
-	f := fieldReader{message: "Subject", rest: data}
-	for f.next() {
-		switch f.number {
+	fields := fieldReader{messageName: "Subject", rest: data}
+	for fields.next() {
+		switch fields.number {
 		case 1:
-			kind = f.text()
+			kind = fields.text()
 		case 2:
-			role = f.text()
+			role = fields.text()
 		case 3:
-			subject.value = f.text()
+			subject.value = fields.text()
 		case 4:
-			if err := q.readToken(f.bytes()); err != nil {
+			if err := q.readToken(fields.bytes()); err != nil {
 				return fmt.Errorf("tokens[%d].%w", len(q.tokens)-subject.from, err)
 			}
 		case 5:
-			unread = f.text()
+			unread = fields.text()
 		case 6:
-			subject.acquirer = f.text()
+			subject.acquirer = fields.text()
 		default:
-			f.setUnknown()
+			fields.failUnknownField()
 		}
 	}
-	if f.err != nil {
-		return f.err
+	if fields.err != nil {
+		return fields.err
 	}
 	var err error
 	if subject.kind, err = parseKind(kind); err != nil {
@@ -208,8 +209,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	return nil
 }
 
-// validate returns an error if a subject has more than one of these: an identifier, tokens, and the reason
-// why the identifier could not be read.
+// validate returns an error unless the subject has at most one of identifier, tokens and unread.
 func (s *requestSubject) validate(unread string) error {
 	hasTokens := s.to > s.from
 	switch {
@@ -236,24 +236,24 @@ func (q *decodedRequest) readToken(data []byte) error {
 	if token, ok := readShortToken(data, &asked); ok {
 		return q.addToken(asked, token)
 	}
-	f := fieldReader{message: "AskedToken", rest: data}
-	for f.next() {
-		switch f.number {
+	fields := fieldReader{messageName: "AskedToken", rest: data}
+	for fields.next() {
+		switch fields.number {
 		case 1:
-			kind = f.text()
+			kind = fields.text()
 		case 2:
-			f.setError(readScope(f.bytes(), &scope))
+			fields.setError(readScope(fields.bytes(), &scope))
 		case 3:
-			asked.Epoch = risk.Epoch(f.varint())
+			asked.Epoch = risk.Epoch(fields.varint())
 		case 4:
-			token = f.bytes()
+			token = fields.bytes()
 		default:
-			f.setUnknown()
+			fields.failUnknownField()
 		}
 	}
 	switch {
-	case f.err != nil:
-		return f.err
+	case fields.err != nil:
+		return fields.err
 	case len(token) != len(asked.Token):
 		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: has %d bytes; a token has %d", len(token), len(asked.Token))
 	case scope[0] > 255 || scope[1] > 255:
@@ -269,8 +269,8 @@ func (q *decodedRequest) readToken(data []byte) error {
 	return q.addToken(asked, token)
 }
 
-// readShortTokens reads the tokens at the start of data, as long as they have the form that readShortToken
-// reads. It returns the rest of data, which the caller must read field by field.
+// readShortTokens reads leading tokens for as long as readShortToken accepts them. It returns the
+// rest of data for the slow path.
 func (q *decodedRequest) readShortTokens(data []byte) []byte {
 	const tokensTag = 4<<3 | byte(protowire.BytesType)
 	for len(data) > 2 && data[0] == tokensTag && data[1] < 0x80 && int(data[1]) <= len(data)-2 && len(q.tokens) < risk.MaxAsked {
@@ -286,9 +286,9 @@ func (q *decodedRequest) readShortTokens(data []byte) []byte {
 	return data
 }
 
-// readShortToken reads a token in the form that most clients write: first the kind and the scope, which
-// can be missing, then the epoch and the token, all with short tags and lengths. It returns false for all
-// other forms and for errors. The caller must then read the token field by field.
+// readShortToken is a fast path for the encoding that most clients produce: optional kind, optional
+// scope, epoch and token, in that order and with one-byte tags and lengths. It returns false for
+// any other input, and the caller must then use the slow path.
 func readShortToken(data []byte, asked *risk.Asked) (token []byte, ok bool) {
 	const (
 		kindTag, scopeTag, tokenTag = 1<<3 | byte(protowire.BytesType), 2<<3 | byte(protowire.BytesType), 4<<3 | byte(protowire.BytesType)
@@ -299,7 +299,7 @@ func readShortToken(data []byte, asked *risk.Asked) (token []byte, ok bool) {
 	if len(data) > 2 && data[0] == kindTag && data[1] < 0x80 && len(data) > 2+int(data[1]) {
 		end := 2 + int(data[1])
 		var err error
-		if kind, err = parseKind(textOf(data[2:end])); err != nil {
+		if kind, err = parseKind(unsafeString(data[2:end])); err != nil {
 			return nil, false
 		}
 		data = data[end:]
@@ -326,7 +326,7 @@ func (q *decodedRequest) addToken(asked risk.Asked, token []byte) error {
 	return nil
 }
 
-// kindTable finds most kinds by name with one comparison. It is faster than risk.ParseKind.
+// kindTable is a hash table that resolves most kind names faster than risk.ParseKind.
 var kindTable = func() (table [256]struct {
 	name string
 	kind risk.Kind
@@ -351,14 +351,14 @@ func parseKind(name string) (risk.Kind, error) {
 }
 
 func readScope(data []byte, scope *[2]uint64) error {
-	f := fieldReader{message: "Scope", rest: data}
-	for f.next() {
-		switch f.number {
+	fields := fieldReader{messageName: "Scope", rest: data}
+	for fields.next() {
+		switch fields.number {
 		case 1, 2:
-			scope[f.number-1] = uint64(uint32(f.varint()))
+			scope[fields.number-1] = uint64(uint32(fields.varint()))
 		default:
-			f.setUnknown()
+			fields.failUnknownField()
 		}
 	}
-	return f.err
+	return fields.err
 }

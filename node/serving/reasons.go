@@ -5,16 +5,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A case consists of the listings that one report has made, for example of a merchant and its phone. If a
-// check has several of these identifiers, its answer has one reason for the case. This reason names the
-// subjects that are listed.
+// A case is the group of listings from one report, such as a merchant and its phone. If a check
+// matches several listings of a case, the answer contains a single reason that lists the matched
+// subjects.
 
-// reasonMessages returns the reasons of a verdict for an answer. If isSeparate is true, each listing has a
-// separate reason, even if several listings belong to one case. Other institutions need this to apply
-// their exceptions (their own advice about single subjects).
+// reasonMessages converts a verdict's reasons to API messages. If isSeparate is true, the listings
+// of a case are not merged. Other institutions need separate reasons to apply their local overrides
+// for individual subjects.
 func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 	var messages []*apiv1.Reason
-	cases := map[risk.ListingID]int(nil) // index of the reason for a case
+	caseIndex := map[risk.ListingID]int(nil) // maps a case to its index in messages
 	for i := range reasons {
 		r := &reasons[i]
 		if r.Rule != "" || r.Case == nil || len(r.Case.Members) == 0 {
@@ -23,7 +23,7 @@ func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 		}
 		id := r.Case.ID()
 		matched := &apiv1.Matched{Kind: r.Kind.String(), Role: r.Role.String(), Subject: int32(r.Subject), Listing: r.Listing.String()}
-		if index, isKnown := cases[id]; isKnown && !isSeparate {
+		if index, seen := caseIndex[id]; seen && !isSeparate {
 			m := messages[index]
 			m.Matched = append(m.Matched, matched)
 			if advice, err := risk.ParseAdvice(m.Advice); err == nil {
@@ -31,10 +31,10 @@ func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 			}
 			continue
 		}
-		if cases == nil {
-			cases = map[risk.ListingID]int{}
+		if caseIndex == nil {
+			caseIndex = map[risk.ListingID]int{}
 		}
-		cases[id] = len(messages)
+		caseIndex[id] = len(messages)
 		m := reasonMessage(r, isSeparate)
 		m.CaseId, m.Matched = id.String(), []*apiv1.Matched{matched}
 		messages = append(messages, m)

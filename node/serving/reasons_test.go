@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestAnAnswerNamesACaseOnce(t *testing.T) {
+func TestListingsOfACaseShareOneReason(t *testing.T) {
 	shop, phone, other := risk.ListingID{Leaf: 9, Item: 3}, risk.ListingID{Leaf: 9, Item: 1}, risk.ListingID{Leaf: 12}
 	shopAndPhone := &risk.Case{Members: []risk.CaseMember{{Listing: shop, Kind: risk.KindMerchant}, {Listing: phone, Kind: risk.KindPhone}}}
 	reasons := []risk.Reason{
@@ -26,6 +26,6 @@ func TestAnAnswerNamesACaseOnce(t *testing.T) {
 		t.Errorf("a listing without a case: %v", got[1])
 	}
 	if separate := reasonMessages(reasons, true); len(separate) != 4 || len(separate[3].Matched) != 1 || separate[3].CaseId != "9.1" {
-		t.Errorf("for an institution with its own exceptions: %v", separate)
+		t.Errorf("separate reasons: got %v, want 4", separate)
 	}
 }

@@ -20,20 +20,20 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Redis is a server for programs that look up a blacklist in a Redis set. To use this server, only the
-// address of the Redis server must be changed in these programs. The server supports RESP 2 and 3, with
-// SISMEMBER and SMISMEMBER on the keys risk:<kind>, RISK.CHECK, PING and INFO.
+// Redis is a server for programs that look up a blacklist in a Redis set. Such programs only need
+// to be pointed at a new address. The server speaks RESP 2 and 3. It supports SISMEMBER and
+// SMISMEMBER on the keys risk:<kind>, as well as RISK.CHECK, PING and INFO.
 type Redis struct {
 	config RedisConfig
 	checks *Service
 	kinds  map[string]risk.Kind // by key
 }
 
-// RedisConfig has the functions of a node that a [Redis] needs.
+// RedisConfig holds the callbacks that a [Redis] needs.
 type RedisConfig struct {
-	// CallerOf returns the identity in the certificate at the other end of a connection.
+	// CallerOf returns the identity in the peer's certificate.
 	CallerOf func(net.Conn) identity.Identity
-	// MayAsk returns an error if the caller at the other end is not allowed to send queries.
+	// MayAsk returns an error if the peer is not allowed to send queries.
 	MayAsk func(net.Conn) error
 	// Info returns data for monitoring tools.
 	Info func() Info
@@ -49,7 +49,7 @@ type Info struct {
 }
 
 const (
-	redisKey = "risk:"
+	redisKeyPrefix = "risk:"
 	// maxRedisMembers is the maximum number of values in one SMISMEMBER.
 	maxRedisMembers = 1024
 	// maxRedisCommandBytes is the maximum size of one command, in bytes.
@@ -57,22 +57,22 @@ const (
 	redisIdleTimeout     = 10 * time.Minute
 )
 
-// CachedMembers is the size of the cache of listed tokens (keyed hashes of identifiers) in a node that
-// serves Redis. Each token takes 20 bytes. See Members in check.Config.
+// CachedMembers is the size of the cache of listed tokens (keyed hashes of identifiers) on a node
+// that serves Redis. Each token takes 20 bytes. See check.Config.Members.
 const CachedMembers = 2 << 20
 
-// NewRedis returns a server that answers with the checks of a service.
+// NewRedis returns a Redis server backed by checks.
 func NewRedis(checks *Service, config RedisConfig) *Redis {
 	r := &Redis{config: config, checks: checks, kinds: map[string]risk.Kind{}}
 	for kind := risk.Kind(1); kind < risk.Kinds; kind++ {
 		if kind.Valid() {
-			r.kinds[redisKey+kind.String()] = kind
+			r.kinds[redisKeyPrefix+kind.String()] = kind
 		}
 	}
 	return r
 }
 
-// redisNames has the usual spellings of the frequent commands.
+// redisNames maps the usual spellings of frequent commands to upper case, to avoid an allocation.
 var redisNames = map[string]string{"SISMEMBER": "SISMEMBER", "sismember": "SISMEMBER", "SMISMEMBER": "SMISMEMBER", "smismember": "SMISMEMBER",
 	"RISK.CHECK": "RISK.CHECK", "risk.check": "RISK.CHECK"}
 
@@ -144,8 +144,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 	}
 }
 
-// memberLookup is a value in a SISMEMBER or SMISMEMBER command. The answer to the command says whether
-// this value has a listing in force.
+// memberLookup is one value of a SISMEMBER or SMISMEMBER command, with its result.
 type memberLookup struct {
 	kind   risk.Kind
 	value  []byte
@@ -180,8 +179,8 @@ func (r *Redis) answerMembers(c *respConn) {
 	c.lookups = c.lookups[:0]
 }
 
-// answerArray answers SMISMEMBER. If one value has an error, the whole answer is an error, because
-// clients expect an answer for every value.
+// answerArray answers SMISMEMBER. An error for one value fails the whole command, because clients
+// expect a result for every value.
 func (r *Redis) answerArray(c *respConn) {
 	r.lookupMembers(c.lookups)
 	lookups := c.lookups
@@ -198,13 +197,12 @@ func (r *Redis) answerArray(c *respConn) {
 	}
 }
 
-var errOutOfTouch = errors.New("this node has lost touch with the others; ask another one")
+var errStaleData = errors.New("this node has lost touch with the others; ask another one")
 
-// lookupMembers sets the results in a list of lookups. Most results come from memory: from the filter,
-// which shows that a token has no listing, and from the cache of listed tokens. For the other values it
-// calls [Redis.isListed], which is slower.
+// lookupMembers fills in the results of lookups. The checker's in-memory filter and cache resolve
+// most values. The rest go through the slower [Redis.isListed].
 func (r *Redis) lookupMembers(lookups []memberLookup) {
-	if err := r.checks.config.Stage.validatePurpose(risk.PurposeScreening); err != nil { // a lookup cannot name another purpose
+	if err := r.checks.config.Stage.validatePurpose(risk.PurposeScreening); err != nil { // SISMEMBER cannot specify another purpose
 		for i := range lookups {
 			lookups[i].err = err
 		}
@@ -216,7 +214,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	scratch.tokens = scratch.tokens[:0]
 	for i := range lookups {
 		lookup := &lookups[i]
-		scratch.tokens, lookup.err = keys.Ring.Ask(scratch.tokens, lookup.kind, textOf(lookup.value), keys.Scopes)
+		scratch.tokens, lookup.err = keys.Ring.Ask(scratch.tokens, lookup.kind, unsafeString(lookup.value), keys.Scopes)
 		lookup.end = len(scratch.tokens)
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
@@ -227,8 +225,9 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 		lookup := &lookups[i]
 		state := check.Unlisted
 		for j, tokenState := range scratch.tokenStates[firstToken:lookup.end] {
-			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, textOf(lookup.value), &scratch.tokens[firstToken+j]) != token.Somebody {
-				// Only listings of the hub count for this value. isListed looks for them.
+			if tokenState == check.Listed && keys.unspecificReason(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Somebody {
+				// The value is a placeholder or similar, for which only the hub's listings count.
+				// Leave it to isListed.
 				tokenState = check.Unread
 			}
 			state = max(state, tokenState)
@@ -241,13 +240,14 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 		case state == check.Listed:
 			lookup.listed = true
 		case stale:
-			lookup.err = errOutOfTouch
+			lookup.err = errStaleData
 		}
 	}
 }
 
-// isListed reports whether a value has a listing in force. If the value cannot be read, or if the data is
-// too old, isListed returns an error, because an answer to a Redis client cannot contain a warning.
+// isListed reports whether a value has a listing in force. It returns an error if the value is
+// invalid, or if the data is stale and no listing was found, because a Redis reply cannot carry a
+// warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {
 	if err := r.checks.keys.Missing(); err != nil {
 		return false, err
@@ -255,11 +255,11 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 	for {
 		keys := r.checks.keys.Current()
 		q := &scratch.query
-		tokens, err := keys.Ring.Ask(nil, kind, textOf(value), keys.Scopes)
+		tokens, err := keys.Ring.Ask(nil, kind, unsafeString(value), keys.Scopes)
 		if err != nil {
 			return false, err
 		}
-		scratch.decoded.subjects = append(scratch.decoded.subjects[:0], requestSubject{kind: kind, value: textOf(value)})
+		scratch.decoded.subjects = append(scratch.decoded.subjects[:0], requestSubject{kind: kind, value: unsafeString(value)})
 		q.Payment, q.MaxAge, q.Notes, q.Origin = risk.Payment{}, 0, q.Notes[:0], scratch
 		q.Subjects = append(q.Subjects[:0], check.Subject{Kind: kind, Role: risk.RoleOther, Asked: tokens})
 		listed, stale, err := r.checks.checker.Member(q, &scratch.verdict)
@@ -272,16 +272,16 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 		case r.checks.keys.Current().ScopesVersion != keys.ScopesVersion:
 			continue // see Service.answer
 		case stale && !listed:
-			return false, errOutOfTouch
+			return false, errStaleData
 		}
 		return listed, nil
 	}
 }
 
-// check answers RISK.CHECK with a whole answer as JSON. The arguments are the same as those of the command
-// `risknet check`: subjects such as payee.account=…, and fields of the payment such as amount=….
+// check answers RISK.CHECK with the full answer as JSON. It takes the same arguments as `risknet
+// check`: subjects such as payee.account=…, and payment fields such as amount=….
 func (r *Redis) check(c *respConn, args [][]byte) {
-	req, err := redisRequest(args)
+	req, err := parseRedisCheck(args)
 	if err == nil {
 		var resp *apiv1.CheckResponse
 		if resp, err = r.checks.Answer(context.Background(), req, r.config.CallerOf(c.Conn)); err == nil {
@@ -295,22 +295,22 @@ func (r *Redis) check(c *respConn, args [][]byte) {
 	c.appendError("ERR " + singleLine(errors.New(status.Convert(err).Message())))
 }
 
-func redisRequest(args [][]byte) (*apiv1.CheckRequest, error) {
+func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 	req := &apiv1.CheckRequest{Payment: &apiv1.Payment{}}
 	fields := map[string]*string{"transaction_id": &req.Payment.TransactionId, "currency": &req.Payment.Currency, "amount_decimal": &req.Payment.AmountDecimal, "mcc": &req.Payment.Mcc,
 		"channel": &req.Payment.Channel, "scene": &req.Payment.Scene, "country": &req.Payment.Country,
 		"payer_country": &req.Payment.PayerCountry, "phase": &req.Payment.Phase, "purpose": &req.Payment.Purpose}
-	isGiven := map[string]bool{}
+	seen := map[string]bool{}
 	for _, arg := range args {
 		name, value, ok := strings.Cut(string(arg), "=")
 		if !ok {
 			return nil, fmt.Errorf("argument %q: is not NAME=VALUE", name)
 		}
-		name = strings.ReplaceAll(name, "-", "_") // also accept the names of flags
-		if isGiven[name] && (fields[name] != nil || name == "amount" || name == "time" || name == "no_subjects") {
+		name = strings.ReplaceAll(name, "-", "_") // also accept the command-line spelling
+		if seen[name] && (fields[name] != nil || name == "amount" || name == "time" || name == "no_subjects") {
 			return nil, fmt.Errorf("%s: is given twice; give it once", name)
 		}
-		isGiven[name] = true
+		seen[name] = true
 		if field := fields[name]; field != nil {
 			*field = value
 			continue
@@ -324,11 +324,11 @@ func redisRequest(args [][]byte) (*apiv1.CheckRequest, error) {
 			req.Payment.Amount = amount
 			continue
 		case "time":
-			at, err := time.Parse(time.RFC3339, value)
+			paymentTime, err := time.Parse(time.RFC3339, value)
 			if err != nil {
 				return nil, fmt.Errorf("time: %q is not a time; write 2026-01-31T12:00:00+08:00", value)
 			}
-			req.Payment.TimeMs = at.UnixMilli()
+			req.Payment.TimeMs = paymentTime.UnixMilli()
 			continue
 		case "no_subjects":
 			confirmed, err := strconv.ParseBool(value)

@@ -7,15 +7,15 @@ import (
 	"github.com/tidwall/redcon"
 )
 
-// This file answers the commands with which Redis clients prepare a connection, and transactions (MULTI and
-// EXEC). Passwords are accepted and ignored, because certificates decide who is allowed to send queries.
+// This file handles the connection setup commands of Redis clients, and transactions (MULTI and
+// EXEC). Passwords are accepted and ignored, because access is controlled by certificates.
 
 // redisVersion is the version of Redis that this server claims to have. Clients read it to find out which
 // commands they can use.
 const redisVersion = "7.2.0"
 
-// answerHello answers HELLO [2|3 [AUTH USER PASSWORD] [SETNAME NAME]], which selects version 2 or 3 of the
-// protocol RESP. In the answers of this server, only maps are different in version 3.
+// answerHello answers HELLO [2|3 [AUTH USER PASSWORD] [SETNAME NAME]], which selects RESP 2 or 3.
+// For this server, the two differ only in how maps are encoded.
 func (c *respConn) answerHello(args [][]byte) {
 	if len(args) > 0 {
 		switch string(args[0]) {
@@ -92,7 +92,7 @@ func (r *Redis) info() string {
 		redisVersion, state.Name, ready, state.Size, state.Age.Milliseconds(), state.Listings)
 }
 
-// answerClient answers CLIENT. It accepts the subcommands that have no effect here.
+// answerClient answers CLIENT. Harmless subcommands are accepted and ignored.
 func (c *respConn) answerClient(args [][]byte) {
 	subcommand := ""
 	if len(args) > 0 {
@@ -106,14 +106,14 @@ func (c *respConn) answerClient(args [][]byte) {
 	case "SETNAME", "SETINFO", "NO-EVICT", "NO-TOUCH":
 		c.appendString("OK")
 	case "TRACKING":
-		// If this returned OK, the client would cache a 0, and would not learn that the value was listed later.
+		// If this succeeded, the client would cache "not listed" and miss a later listing.
 		c.appendError("ERR CLIENT TRACKING is not supported, because clients are not told when a listing changes; turn off client-side caching")
 	default: // clients try newer features, and continue without them
 		c.appendError(fmt.Sprintf("ERR unknown subcommand %q of CLIENT", subcommand))
 	}
 }
 
-// transaction has the commands between MULTI and EXEC.
+// transaction holds the commands between MULTI and EXEC.
 type transaction struct {
 	queued [][][]byte
 	bytes  int
@@ -176,7 +176,7 @@ func (c *respConn) queue(t *transaction, name string, args [][]byte) {
 	c.appendString("QUEUED")
 }
 
-// redisCommands has the supported commands.
+// redisCommands is the set of commands that a transaction can contain.
 var redisCommands = map[string]bool{"PING": true, "ECHO": true, "SELECT": true, "CLIENT": true, "HELLO": true, "AUTH": true, "INFO": true,
 	"ROLE": true, "COMMAND": true, "CONFIG": true, "SISMEMBER": true, "SMISMEMBER": true, "RISK.CHECK": true}
 

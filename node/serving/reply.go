@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reply is an answer, with memory for its fields, so that the answer needs fewer allocations. A reply can be
-// used again.
+// reply is a reusable answer. It embeds buffers for some fields to save allocations.
 type reply struct {
 	message         apiv1.CheckResponse
 	root, rulesHash risk.Hash
@@ -42,15 +41,15 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 	m.Reasons = reasonMessages(v.Reasons, isSeparate)
 }
 
-// foreignMessage returns a part of the answer that only other institutions get. Other institutions need this part to
-// apply their exceptions (their own advice about subjects). name is the name of the institution that runs this node.
-func foreignMessage(name string, f *check.Foreign) *apiv1.OtherInstitution {
-	m := &apiv1.OtherInstitution{Name: name, OnError: f.OnError.String()}
+// foreignMessage returns the part of the answer that other institutions need to apply their local
+// overrides (exceptions). institution is the name of the institution that runs this node.
+func foreignMessage(institution string, f *check.Foreign) *apiv1.OtherInstitution {
+	m := &apiv1.OtherInstitution{Name: institution, OnError: f.OnError.String()}
 	for i := range f.Unlisted {
 		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i], true))
 	}
-	for _, standing := range f.Standing {
-		m.Standing = append(m.Standing, &apiv1.StandingListing{Token: standing.Token[:], Reporter: standing.Reporter.String(), ReportedAtMs: standing.ReportedAt, ReportedAtLeaf: standing.Leaf})
+	for _, listing := range f.Standing {
+		m.Standing = append(m.Standing, &apiv1.StandingListing{Token: listing.Token[:], Reporter: listing.Reporter.String(), ReportedAtMs: listing.ReportedAt, ReportedAtLeaf: listing.Leaf})
 	}
 	return m
 }

@@ -14,14 +14,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// respConn is a connection of a Redis client. Clients often send many commands together (a pipeline). To be fast,
-// respConn then looks up the values of all these commands together, and writes all answers at once. Only one goroutine
-// uses it.
+// respConn is a Redis client's connection. For pipelined commands, it looks up all values in one
+// batch and writes all answers at once. It is used by a single goroutine.
 type respConn struct {
 	net.Conn
-	data     []byte // data from the client
-	answered int    // index of the first byte in data that is not answered yet
-	out      []byte // answers that are not written yet
+	data     []byte // input buffer
+	answered int    // offset of the first unanswered byte in data
+	out      []byte // output buffer
 	minSize  int    // minimum size of the next command, if it is incomplete
 	args     [][]byte
 	lookups  []memberLookup
@@ -30,15 +29,15 @@ type respConn struct {
 
 	resp3       bool
 	transaction *transaction // nil outside a transaction
-	counts      [redisAnswers]uint32
+	counts      [redisAnswerKinds]uint32
 }
 
 const (
-	respBuffer = 16 << 10 // size in bytes of a new buffer for incoming data
-	// If the collected answers have more than flushBytes, they are written.
+	respBufferBytes = 16 << 10 // initial size of the input buffer
+	// The output buffer is flushed when it exceeds flushBytes.
 	flushBytes = 64 << 10
-	// maxLineBytes is the maximum size of a command that is sent as a line of text. The limit is low, because redcon
-	// needs four times as long for a line of twice the length.
+	// maxLineBytes is the maximum size of an inline command. It is low because redcon parses such a
+	// line in quadratic time.
 	maxLineBytes = 4 << 10
 	// maxLengthDigits is the maximum number of digits in the length of an array or a string.
 	maxLengthDigits = 10
@@ -46,8 +45,8 @@ const (
 	minBulkBytes = len("$0\r\n\r\n")
 )
 
-// Serve accepts connections until the context ends. Then it closes them and waits until they have
-// ended.
+// Serve accepts connections until ctx is done. It then closes all connections and waits for their
+// goroutines.
 func (r *Redis) Serve(ctx context.Context, listener net.Listener) error {
 	var connections sync.WaitGroup
 	defer connections.Wait()
@@ -74,7 +73,7 @@ func (r *Redis) Serve(ctx context.Context, listener net.Listener) error {
 		connections.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			_ = (&respConn{Conn: conn}).serve(r) // after most errors, the client has disconnected
+			_ = (&respConn{Conn: conn}).serve(r) // usually just a disconnect
 		})
 	}
 }
@@ -107,8 +106,8 @@ func (c *respConn) fill() error {
 	switch {
 	case len(rest) >= maxRedisCommandBytes:
 		return errLongCommand
-	case cap(c.data) == 0 || len(rest) == 0 && cap(c.data) > 4*respBuffer:
-		c.data = append(make([]byte, 0, respBuffer), rest...)
+	case cap(c.data) == 0 || len(rest) == 0 && cap(c.data) > 4*respBufferBytes:
+		c.data = append(make([]byte, 0, respBufferBytes), rest...)
 	case len(rest) == cap(c.data):
 		c.data = append(make([]byte, 0, 2*cap(c.data)), rest...)
 	default:
@@ -124,13 +123,13 @@ func (c *respConn) fill() error {
 	n, err := c.Read(c.data[len(c.data):cap(c.data)])
 	c.data = c.data[:len(c.data)+n]
 	if n > 0 {
-		return nil // the next call gets the error
+		return nil // the next Read returns the error again
 	}
 	return err
 }
 
-// answer answers all complete commands in c.data. If a command comes in many pieces, answer does not parse it
-// again for each piece.
+// answer answers all complete commands in c.data. It uses c.minSize to avoid re-parsing an
+// incomplete command after every read.
 func (c *respConn) answer(r *Redis) error {
 	if len(c.data)-c.answered < c.minSize {
 		return nil
@@ -202,7 +201,7 @@ func (c *respConn) appendMember(listed bool) {
 	}
 }
 
-// These errors have the texts of Redis, because clients recognise them.
+// These errors use the exact texts of Redis, because clients recognise them.
 //
 //nolint:staticcheck // the texts begin with a capital letter
 var (
@@ -212,9 +211,9 @@ var (
 	errLongLine    = fmt.Errorf("Protocol error: a line of more than %d bytes", maxLineBytes)
 )
 
-// readCommand returns the arguments of the first command and its size. The arguments point into data. If the command is
-// incomplete, there are no arguments, and size is the minimum size of the command, which is more than data has. A
-// command that is not an array is a line of text, such as a person types.
+// readCommand returns the arguments and the size of the first command in data. The arguments alias
+// data. If the command is incomplete, it returns no arguments, and size is a lower bound that
+// exceeds len(data). Input that is not an array is parsed as an inline command.
 func readCommand(data []byte, args [][]byte) (_ [][]byte, size int, err error) {
 	if len(data) == 0 {
 		return nil, 1, nil
@@ -294,15 +293,16 @@ func readLength(data []byte, start int, errInvalid error) (n, end int, err error
 }
 
 const (
-	shortUpper = "*3\r\n$9\r\nSISMEMBER\r\n"
-	shortLower = "*3\r\n$9\r\nsismember\r\n"
+	sismemberUpper = "*3\r\n$9\r\nSISMEMBER\r\n"
+	sismemberLower = "*3\r\n$9\r\nsismember\r\n"
 )
 
-// readShortMember parses SISMEMBER faster than readCommand, because it is the only command that is common in long
-// pipelines. If data does not begin with this command in its usual form, size is zero, and readCommand must parse it.
+// readShortMember is a fast path for SISMEMBER, the only command that is common in long pipelines.
+// If data does not start with that command in its usual form, size is zero, and the caller must use
+// readCommand.
 func (r *Redis) readShortMember(data []byte) (kind risk.Kind, value []byte, size int) {
-	const prefixLength = len(shortUpper)
-	if len(data) < prefixLength || string(data[:prefixLength]) != shortUpper && string(data[:prefixLength]) != shortLower {
+	const prefixLength = len(sismemberUpper)
+	if len(data) < prefixLength || string(data[:prefixLength]) != sismemberUpper && string(data[:prefixLength]) != sismemberLower {
 		return 0, nil, 0
 	}
 	key, end := readShortBulk(data, prefixLength)
@@ -319,25 +319,25 @@ func (r *Redis) readShortMember(data []byte) (kind risk.Kind, value []byte, size
 	return kind, value, end
 }
 
-// readShortBulk reads a string of fewer than a hundred bytes. end is zero if there is no such string at the
-// index at.
-func readShortBulk(data []byte, at int) (value []byte, end int) {
-	if len(data) < at+4 || data[at] != '$' {
+// readShortBulk reads a bulk string of fewer than 100 bytes at data[pos:]. end is zero if there is
+// none.
+func readShortBulk(data []byte, pos int) (value []byte, end int) {
+	if len(data) < pos+4 || data[pos] != '$' {
 		return nil, 0
 	}
-	n := int(data[at+1] - '0') // more than 9 if it is not a digit
+	n := int(data[pos+1] - '0') // more than 9 if it is not a digit
 	if n > 9 {
 		return nil, 0
 	}
-	if at += 2; data[at] != '\r' {
-		if data[at]-'0' > 9 {
+	if pos += 2; data[pos] != '\r' {
+		if data[pos]-'0' > 9 {
 			return nil, 0
 		}
-		n = n*10 + int(data[at]-'0')
-		at++
+		n = n*10 + int(data[pos]-'0')
+		pos++
 	}
-	if len(data) < at+n+4 || data[at] != '\r' || data[at+1] != '\n' || data[at+n+2] != '\r' || data[at+n+3] != '\n' {
+	if len(data) < pos+n+4 || data[pos] != '\r' || data[pos+1] != '\n' || data[pos+n+2] != '\r' || data[pos+n+3] != '\n' {
 		return nil, 0
 	}
-	return data[at+2 : at+2+n], at + n + 4
+	return data[pos+2 : pos+2+n], pos + n + 4
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sendInPieces sends a text to the server in pieces of size bytes, and returns all answers.
-func (r *Redis) sendInPieces(t *testing.T, sent string, size int) string {
+// sendInPieces sends input to the server in pieces of size bytes, and returns all answers.
+func (r *Redis) sendInPieces(t *testing.T, input string, size int) string {
 	t.Helper()
 	client, server := net.Pipe()
 	done := make(chan struct{})
@@ -29,7 +29,7 @@ func (r *Redis) sendInPieces(t *testing.T, sent string, size int) string {
 		text, _ := io.ReadAll(client)
 		got <- string(text)
 	}()
-	for remaining := []byte(sent); len(remaining) > 0; {
+	for remaining := []byte(input); len(remaining) > 0; {
 		n := min(size, len(remaining))
 		if _, err := client.Write(remaining[:n]); err != nil {
 			break // the server has disconnected
@@ -40,10 +40,10 @@ func (r *Redis) sendInPieces(t *testing.T, sent string, size int) string {
 	return <-got
 }
 
-func encodeCommand(words ...string) string {
+func encodeCommand(args ...string) string {
 	var b []byte
-	b = redcon.AppendArray(b, len(words))
-	for _, w := range words {
+	b = redcon.AppendArray(b, len(args))
+	for _, w := range args {
 		b = redcon.AppendBulkString(b, w)
 	}
 	return string(b)
@@ -54,8 +54,8 @@ func TestPipelineIsAnsweredInOrder(t *testing.T) {
 	f.addListing(f.Members[0], 1, risk.KindPhone, "13800138000")
 	server := f.redis()
 	const listed, unlisted = "13800138000", "13900139000"
-	var sent, want strings.Builder
-	for _, c := range []struct{ sent, want string }{
+	var input, want strings.Builder
+	for _, c := range []struct{ input, want string }{
 		{encodeCommand("SISMEMBER", "risk:phone", listed), ":1\r\n"},
 		{encodeCommand("sismember", "risk:phone", unlisted), ":0\r\n"},
 		{encodeCommand("Sismember", "risk:phone", "+86 138 0013 8000"), ":1\r\n"},
@@ -73,11 +73,11 @@ func TestPipelineIsAnsweredInOrder(t *testing.T) {
 		{strings.Repeat(encodeCommand("SISMEMBER", "risk:phone", listed), 2*maxMemberLookups+1), strings.Repeat(":1\r\n", 2*maxMemberLookups+1)},
 		{encodeCommand("QUIT"), "+OK\r\n"},
 	} {
-		sent.WriteString(c.sent)
+		input.WriteString(c.input)
 		want.WriteString(c.want + "\x00")
 	}
 	for _, size := range []int{1, 7, 60, 1 << 20} {
-		remaining := server.sendInPieces(t, sent.String(), size)
+		remaining := server.sendInPieces(t, input.String(), size)
 		for _, wantAnswer := range strings.Split(strings.TrimSuffix(want.String(), "\x00"), "\x00") {
 			if !strings.HasPrefix(remaining, wantAnswer) {
 				t.Fatalf("in pieces of %d: got %q, want %q", size, remaining[:min(60, len(remaining))], wantAnswer)
@@ -95,17 +95,17 @@ func TestPipelineIsAnsweredInOrder(t *testing.T) {
 
 func TestRedisDisconnectsAfterAProtocolError(t *testing.T) {
 	server := newFixture(t).redis()
-	for _, sent := range []string{"*0\r\n", "*-1\r\n", "*x\r\n", "*1\n", "*1\r\n:1\r\n", "*1\r\n$-2\r\n\r\n", "*1\r\n$x\r\n", "*1\r\n$4\r\nPINGxx", "*99999999999999999999\r\n",
+	for _, input := range []string{"*0\r\n", "*-1\r\n", "*x\r\n", "*1\n", "*1\r\n:1\r\n", "*1\r\n$-2\r\n\r\n", "*1\r\n$x\r\n", "*1\r\n$4\r\nPINGxx", "*99999999999999999999\r\n",
 		"*1\r\n$00000000004\r\nPING\r\n", strings.Repeat(" ", maxLineBytes) + "x\r\n"} {
-		got := server.sendInPieces(t, encodeCommand("PING")+sent+encodeCommand("PING"), 1<<20)
+		got := server.sendInPieces(t, encodeCommand("PING")+input+encodeCommand("PING"), 1<<20)
 		if !strings.HasPrefix(got, "+PONG\r\n-ERR Protocol error: ") || strings.Count(got, "PONG") != 1 {
-			t.Errorf("%q: %q", sent, got)
+			t.Errorf("%q: got %q, want one PONG and a protocol error", input, got)
 		}
 	}
 }
 
-// A client can send a long command byte by byte. readCommand then returns the minimum size of the command,
-// so that the server does not parse it again after each byte.
+// For an incomplete command, readCommand returns a minimum size, so that the server does not
+// re-parse a slowly arriving command after every byte.
 func TestReadCommandReturnsTheMinimumSize(t *testing.T) {
 	for _, complete := range []string{encodeCommand("PING"), encodeCommand("SMISMEMBER", "risk:phone", "", "13800138000", strings.Repeat("9", 1000)), "PING\r\n"} {
 		for n := range len(complete) {
@@ -114,9 +114,9 @@ func TestReadCommandReturnsTheMinimumSize(t *testing.T) {
 			}
 		}
 	}
-	const words = 10_000
-	longCommand, parses := encodeCommand(slices.Repeat([]string{"1234567"}, words)...), 0
-	for minSize := 1; minSize <= len(longCommand); parses++ {
+	const argCount = 10_000
+	longCommand, parseCount := encodeCommand(slices.Repeat([]string{"1234567"}, argCount)...), 0
+	for minSize := 1; minSize <= len(longCommand); parseCount++ {
 		_, newMinSize, err := readCommand([]byte(longCommand[:minSize]), nil)
 		if err != nil || newMinSize <= minSize && minSize < len(longCommand) {
 			t.Fatalf("after %d bytes: minimum size %d, %v", minSize, newMinSize, err)
@@ -126,8 +126,8 @@ func TestReadCommandReturnsTheMinimumSize(t *testing.T) {
 		}
 		minSize = newMinSize
 	}
-	if parses > 100 {
-		t.Errorf("a command of %d words is parsed %d times", words, parses)
+	if parseCount > 100 {
+		t.Errorf("a command of %d words is parsed %d times", argCount, parseCount)
 	}
 }
 
@@ -139,12 +139,12 @@ func TestStaleNodeNeverAnswersNotListedOverRedis(t *testing.T) {
 	f.At = f.At.Add(time.Hour)
 	got := server.sendInPieces(t, encodeCommand("SISMEMBER", "risk:phone", "13800138000")+encodeCommand("SISMEMBER", "risk:phone", "13900139000")+encodeCommand("QUIT"), 1<<20)
 	if !strings.HasPrefix(got, ":1\r\n-ERR this node has lost touch") {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want :1 and then an error", got)
 	}
 }
 
-// If readShortMember can parse a command, readCommand must return the same result. And if readCommand finds a
-// complete command, the library redcon must return the same arguments.
+// The three parsers must agree: readShortMember with readCommand, and readCommand with the redcon
+// library.
 func FuzzCommand(f *testing.F) {
 	f.Add([]byte(encodeCommand("SISMEMBER", "risk:phone", "13800138000")))
 	f.Add([]byte(encodeCommand("sismember", "risk:ip", "")))
@@ -159,7 +159,7 @@ func FuzzCommand(f *testing.F) {
 		}
 		if kind, value, shortSize := server.readShortMember(data); shortSize > 0 {
 			if err != nil || shortSize != size || len(args) != 3 || !strings.EqualFold(string(args[0]), "SISMEMBER") ||
-				string(args[1]) != redisKey+kind.String() || !bytes.Equal(args[2], value) {
+				string(args[1]) != redisKeyPrefix+kind.String() || !bytes.Equal(args[2], value) {
 				t.Fatalf("readShortMember reads %d bytes as %s %q; readCommand reads %d bytes as %q, %v", shortSize, kind, value, size, args, err)
 			}
 		}
@@ -198,9 +198,9 @@ func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	client, serverConn := net.Pipe()
 	c, done := &respConn{Conn: serverConn}, make(chan struct{})
 	go func() { _ = c.serve(server); close(done) }()
-	words := slices.Repeat([]string{""}, 100_000)
-	words[0] = "PING"
-	go func() { _, _ = client.Write([]byte(encodeCommand(words...))) }()
+	args := slices.Repeat([]string{""}, 100_000)
+	args[0] = "PING"
+	go func() { _, _ = client.Write([]byte(encodeCommand(args...))) }()
 	if _, err := io.ReadFull(client, make([]byte, len("$0\r\n\r\n"))); err != nil {
 		t.Fatal(err)
 	}
@@ -211,34 +211,33 @@ func TestMemoryOfALongCommandIsFreed(t *testing.T) {
 	}
 }
 
-// An impossible length is refused at once, without waiting for the data.
 func TestImpossibleLengthIsRefusedAtOnce(t *testing.T) {
-	for _, sent := range []string{"*99999999\r\n", "*2\r\n$9999999999\r\n", "*2\r\n$4\r\nPING\r\n$1048577\r\n"} {
+	for _, input := range []string{"*99999999\r\n", "*2\r\n$9999999999\r\n", "*2\r\n$4\r\nPING\r\n$1048577\r\n"} {
 		server := newFixture(t).redis()
 		client, serverConn := net.Pipe()
 		done := make(chan struct{})
 		go func() { _ = (&respConn{Conn: serverConn}).serve(server); close(done); _ = serverConn.Close() }()
-		go func() { _, _ = client.Write([]byte(sent)) }()
+		go func() { _, _ = client.Write([]byte(input)) }()
 		if answer, _ := io.ReadAll(client); !strings.HasPrefix(string(answer), "-ERR Protocol error: invalid") {
-			t.Errorf("%q: %q", sent, answer)
+			t.Errorf("%q: got %q, want a protocol error", input, answer)
 		}
 		<-done
 	}
 }
 
-// The client libraries node-redis, redis-py and ioredis send such commands before their first query, or put
-// their queries between MULTI and EXEC.
+// The client libraries node-redis, redis-py and ioredis send these commands before their first
+// query, or wrap queries in MULTI and EXEC.
 func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindPhone, "13800138000")
 	server := f.redis()
 	const map2, map3 = "*14\r\n", "%7\r\n"
-	helloAnswer := func(begin, protocol string) string {
-		return begin + "$6\r\nserver\r\n$7\r\nrisknet\r\n$7\r\nversion\r\n$5\r\n7.2.0\r\n$5\r\nproto\r\n:" + protocol +
+	helloAnswer := func(header, protocol string) string {
+		return header + "$6\r\nserver\r\n$7\r\nrisknet\r\n$7\r\nversion\r\n$5\r\n7.2.0\r\n$5\r\nproto\r\n:" + protocol +
 			"\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"
 	}
 	listed, unlisted := encodeCommand("SISMEMBER", "risk:phone", "13800138000"), encodeCommand("SISMEMBER", "risk:phone", "13900139000")
-	for name, c := range map[string]struct{ sent, want string }{
+	for name, c := range map[string]struct{ input, want string }{
 		"version 3 of the protocol":             {"HELLO 3\r\n" + listed, helloAnswer(map3, "3") + ":1\r\n"},
 		"version 2 of the protocol":             {encodeCommand("HELLO", "2", "AUTH", "default", "secret", "SETNAME", "pos"), helloAnswer(map2, "2")},
 		"an unknown version of the protocol":    {"HELLO 4\r\n", "-NOPROTO unsupported protocol version; this server supports 2 and 3\r\n"},
@@ -258,7 +257,7 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 			"+OK\r\n-" + unknownCommand("SADD") + "\r\n+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n"},
 	} {
 		for _, size := range []int{1, 1 << 20} {
-			if got := server.sendInPieces(t, c.sent+encodeCommand("QUIT"), size); got != c.want+"+OK\r\n" {
+			if got := server.sendInPieces(t, c.input+encodeCommand("QUIT"), size); got != c.want+"+OK\r\n" {
 				t.Errorf("%s, in pieces of %d: %q, want %q", name, size, got, c.want)
 			}
 		}
@@ -274,7 +273,8 @@ func TestInfoHasTheFieldsThatClientsRead(t *testing.T) {
 	}
 }
 
-// Some programs send a value in quotation marks. They must not get a 0 if the value is listed.
+// Some programs send a value in quotation marks. A listed value must not be reported as unlisted
+// because of them.
 func TestListedValueInQuotationMarksIsFound(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindMerchant, "0102/7103")

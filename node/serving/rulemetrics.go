@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ruleCounts has the counters for the rules of one rule set. Each rule set has a new ruleCounts, so that
-// counters of old rules do not stay in memory.
+// ruleCounts holds the counters for one rule set. It is replaced with the rule set, so that the
+// counters of old rules are freed.
 type ruleCounts struct {
-	set  risk.Hash             // hash of the rule set
-	byID map[string]*ruleCount // is never changed
+	setHash risk.Hash             // hash of the rule set
+	byID    map[string]*ruleCount // immutable
 }
 
 type ruleCount struct {
@@ -21,18 +21,18 @@ type ruleCount struct {
 	answers atomic.Uint64
 }
 
-// countersOf returns the counters for the active rules. If the last rule set had a rule with the same id and
-// mode, this rule keeps its counter.
-func (m *Metrics) countersOf(view *check.View) *ruleCounts {
+// currentRuleCounts returns the counters for the active rules. A rule keeps its counter across rule
+// sets as long as its id and mode stay the same.
+func (m *Metrics) currentRuleCounts(view *check.View) *ruleCounts {
 	for {
 		current := m.rules.Load()
 		if view.Program == nil {
 			return current // nil if there was no rule set yet
 		}
-		if current != nil && current.set == view.Program.Hash() {
+		if current != nil && current.setHash == view.Program.Hash() {
 			return current
 		}
-		updated := &ruleCounts{set: view.Program.Hash(), byID: map[string]*ruleCount{}}
+		updated := &ruleCounts{setHash: view.Program.Hash(), byID: map[string]*ruleCount{}}
 		for _, rule := range view.Program.Rules() {
 			count := &ruleCount{mode: rule.Mode.String()}
 			if current != nil && current.byID[rule.ID] != nil && current.byID[rule.ID].mode == count.mode {
@@ -46,26 +46,26 @@ func (m *Metrics) countersOf(view *check.View) *ruleCounts {
 	}
 }
 
-// RuleAnswers is a metric with the number of answers for each active rule.
+// RuleAnswers exports the number of answers per active rule.
 type RuleAnswers struct {
 	Metrics *Metrics
 	View    func() *check.View // returns the current view
 }
 
-var ruleAnswers = prometheus.NewDesc("risknet_rule_answers_total",
+var ruleAnswersDesc = prometheus.NewDesc("risknet_rule_answers_total",
 	"Answers for each rule of the active set, by the rule's id: answers that the rule has decided (mode on), or in which it matched in shadow (mode shadow).",
 	[]string{"rule", "mode"}, nil)
 
 // Describe implements [prometheus.Collector].
-func (r RuleAnswers) Describe(descriptions chan<- *prometheus.Desc) { descriptions <- ruleAnswers }
+func (r RuleAnswers) Describe(descriptions chan<- *prometheus.Desc) { descriptions <- ruleAnswersDesc }
 
 // Collect implements [prometheus.Collector].
 func (r RuleAnswers) Collect(metrics chan<- prometheus.Metric) {
-	counts := r.Metrics.countersOf(r.View())
+	counts := r.Metrics.currentRuleCounts(r.View())
 	if counts == nil {
 		return
 	}
 	for id, count := range counts.byID {
-		metrics <- prometheus.MustNewConstMetric(ruleAnswers, prometheus.CounterValue, float64(count.answers.Load()), id, count.mode)
+		metrics <- prometheus.MustNewConstMetric(ruleAnswersDesc, prometheus.CounterValue, float64(count.answers.Load()), id, count.mode)
 	}
 }

@@ -34,10 +34,9 @@ func RuleSets(st *store.Store) ([]check.RuleSet, error) {
 	return sets, nil
 }
 
-// FillRules sets the rule sets that the nodes of an institution need. These are the active set, older sets that
-// replace it if the node cannot compile it, the previous set, and the set that runs in shadow (is only observed).
-// The brake needs the previous set: if new rules stop too many payments, the brake makes them run as in the
-// previous set.
+// FillRules fills in the rule sets for an institution's nodes: the active set, its fallbacks, the
+// previous set, and any set that runs in shadow without affecting answers. The previous set is
+// needed to revert new rules that stop too many payments; see [check.Checker.Brake].
 func FillRules(b *check.Batch, st *store.Store, institution string) error {
 	sets, err := RuleSets(st)
 	if err != nil {
@@ -56,7 +55,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimit = sets, staged.ActiveStopLimit
-	if activation.Since != 0 && activation.TookBack == 0 { // after a rollback, the brake is not needed
+	if activation.Since != 0 && activation.TookBack == 0 { // a set restored by a rollback is never reverted
 		setPreviousSet(b, activation.Since)
 	}
 	if staged.Version != 0 {
@@ -68,8 +67,8 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 	return nil
 }
 
-// fillStaged adds the staged rule set. This is a new set that the hub has activated only at some institutions. At
-// all other institutions, the new set runs in shadow.
+// fillStaged adds the rule set that is being rolled out. That set is active at the institutions
+// that the hub selected, and runs in shadow at all others.
 func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, institution string) error {
 	source, _, err := st.RuleSource(staged.Version)
 	if err != nil {
@@ -89,8 +88,8 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 	return nil
 }
 
-// setPreviousSet sets the previous rule set, for the brake. It skips older sets with the same text as the active
-// set, because the hub can publish the same text again.
+// setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's.
+// Versions can share a text, because the hub can republish it.
 func setPreviousSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {

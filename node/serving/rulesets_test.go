@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// describeRuleSets describes the rule sets that FillRules returns for an institution. "2b" is version 2 with the
-// text b. "may stop" is the limit from which the brake acts, in millionths of all payments.
+// describeRuleSets summarises the result of FillRules for an institution. "2b" means version 2 with
+// the text "b". "before" introduces the previous set, and "may stop" is the stop limit in parts per
+// million.
 func describeRuleSets(t *testing.T, st *store.Store, institution string) string {
 	t.Helper()
 	var b check.Batch
@@ -62,7 +63,7 @@ func TestEachInstitutionRunsTheRuleSetOfItsStage(t *testing.T) {
 		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r"},
 		{&risk.StageRules{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimit: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, before 2b since 5, may stop 30000, off before r", "runs 2b 1a, before 1a since 2, may stop 20000, shadow 3c, off r"},
 		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, before 2b since 6, may stop 10000, off before r", "runs 3c 2b 1a, before 2b since 6, may stop 10000, off before r"},
-		// A rollback has no brake.
+		// After a rollback, there is no previous set to revert to.
 		{&risk.RollbackRules{From: 3}, "runs 2b 1a, off r", "runs 2b 1a, off r"},
 		// Version 4 has the text of version 2.
 		{&risk.ActivateRules{Version: 4}, "runs 4b 2b 1a, before 1a since 8, may stop 10000, off r", "runs 4b 2b 1a, before 1a since 8, may stop 10000, off r"},

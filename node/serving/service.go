@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Config has the parts of a node that a [Service] needs.
+// Config holds the dependencies of a [Service].
 type Config struct {
 	Institution string        // the institution that runs the node
-	Words       config.Words  // values of payment fields that the institution has defined
+	Words       config.Words  // the institution's custom values for payment fields
 	CheckWait   time.Duration // a check that waits longer is refused; zero means no limit
 	SizeWait    time.Duration // maximum time that a check waits for its min_size
 	Now         func() time.Time
@@ -26,24 +26,23 @@ type Config struct {
 	Stage   *Stage
 	Metrics *Metrics
 
-	// CallerOf returns the identity in the certificate at the other end of a call.
+	// CallerOf returns the identity in the caller's certificate.
 	CallerOf func(context.Context) identity.Identity
-	// IsServed reports whether a caller gets the same answers as the node's own institution.
+	// IsServed reports whether a caller is treated like the node's own institution.
 	IsServed func(identity.Identity) bool
 	// MaySendRaw returns an error if a caller must send tokens (keyed hashes) instead of identifiers.
 	MaySendRaw func(identity.Identity) error
-	// Record records an answer in the journal, which is needed to find payments whose payee is listed
-	// later. It reports whether the answer was dropped. Record must copy the data that it needs later.
+	// Record adds an answer to the journal, which is used to find earlier payments when their payee
+	// is listed later. It reports whether the answer was dropped. It must not retain its arguments.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
 	// Prefetch is called before a check. It can start to load memory that Record will need. It may be nil.
 	Prefetch func(*check.Query)
-	// Unrecorded is called after a request if Record has dropped answers, with their number.
+	// Unrecorded is called after a request with the number of answers that Record dropped, if any.
 	Unrecorded func(uint64)
 	// Payments counts payments. It may be nil.
 	Payments PaymentCounter
-	// Decisions sets the ids of answers and records them. If it is nil, answers have no id.
-	Decisions *decisions.Recorder
-	// ResponseCodes has the response code of ISO 8583 for each advice.
+	// Decisions assigns ids to answers and stores them. If it is nil, answers have no id.
+	Decisions     *decisions.Recorder
 	ResponseCodes ResponseCodes
 }
 
@@ -55,17 +54,17 @@ type Service struct {
 	checker    *check.Checker
 	keys       *Keys
 	metrics    *Metrics
-	load       *loadShedder
+	shedder    *loadShedder
 	scratch    sync.Pool // of *checkScratch
 	historical bool      // the service belongs to a Historical
 }
 
-// checkScratch is the memory for the checks of one request. The next check uses the same memory again.
+// checkScratch is the reusable working memory for the checks of one request.
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
 	caller    identity.Identity
 	isServed  bool // the result of Config.IsServed
-	mayUseRaw bool // Config.MaySendRaw has allowed identifiers
+	mayUseRaw bool // Config.MaySendRaw already succeeded
 
 	decoded     decodedRequest
 	query       check.Query
@@ -84,12 +83,12 @@ type checkScratch struct {
 // New returns a service.
 func New(config Config) *Service {
 	s := &Service{config: config, checker: config.Checker, keys: config.Keys, metrics: config.Metrics,
-		load: newLoadShedder(config.CheckWait, newMonotonicClock(), config.Metrics.refused)}
+		shedder: newLoadShedder(config.CheckWait, newMonotonicClock(), config.Metrics.refused)}
 	s.scratch.New = func() any { return &checkScratch{} }
 	return s
 }
 
-// takeScratch returns the memory for the checks of one request.
+// takeScratch takes a checkScratch from the pool and prepares it for a request.
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
 	scratch.caller, scratch.isServed, scratch.mayUseRaw = caller, s.historical || s.config.IsServed(caller), false
@@ -99,7 +98,7 @@ func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	return scratch
 }
 
-// releaseScratch adds the counts of a request to the metrics, and frees its memory.
+// releaseScratch flushes a request's counts and returns scratch to the pool.
 func (s *Service) releaseScratch(scratch *checkScratch) {
 	s.metrics.addTally(&scratch.tally, s.checker)
 	s.flushPayments(scratch)

@@ -7,16 +7,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Stage says how the institution that runs this node is allowed to use answers. An institution that is still being
-// admitted (生产验证), was suspended or has left gets normal answers, but must not enforce them. The zero value allows an
-// institution to enforce answers, and to ask for every purpose.
+// Stage tracks how the institution that runs this node may use answers. An institution that is
+// still being admitted (生产验证), is suspended or has left gets normal answers, but must not enforce
+// them. The zero value permits enforcement and all purposes.
 type Stage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all
 }
 
-// Set must be called with the institution's record in the ledger, or with nil if the ledger has no record of the
-// institution. An institution in quarantine still enforces answers, because the quarantine only stops its reports.
+// Set updates s from the institution's ledger record, which is nil if there is none. A quarantined
+// institution still enforces answers, because quarantine only blocks its reports.
 func (s *Stage) Set(institution *risk.Institution) {
 	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
 	s.unenforced.Store(!isLive)

@@ -7,9 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// SISMEMBER names no purpose, so it is for the screening of payments. Without this purpose, the answer is an error and
-// never 0, because 0 lets a payment pass.
-func TestRedisLookupsEndWithThePurposeOfScreening(t *testing.T) {
+// SISMEMBER always has the purpose transaction_screening. If that purpose is not permitted, the
+// reply must be an error, because 0 would let the payment pass.
+func TestRedisLookupsRequireTheScreeningPurpose(t *testing.T) {
 	f := newFixture(t)
 	redis := f.redis()
 	for _, purposes := range []risk.Purpose{risk.AllPurposes, risk.PurposeAML, risk.PurposeScreening} {

@@ -12,7 +12,6 @@ import (
 // Source returns a [check.Source] that reads from the store.
 func Source(r *store.Reader) check.Source { return &source{r} }
 
-// source implements [check.Source] with a reader of the store.
 type source struct{ *store.Reader }
 
 func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.Standing, check.Sum, error) {
@@ -35,8 +34,8 @@ func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.
 	return err
 }
 
-// BatchOf returns the changes that a transaction has made to the store, for the checker. It leaves out changes
-// of rules and of the policy.
+// BatchOf converts the changes of a store transaction to a batch for the checker. It omits changes
+// to the rules and the policy.
 func BatchOf(changes store.Cut) check.Batch {
 	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time, Protocol: changes.Protocol,
 		Linked: touchedKeys(changes.Linked), Unlinked: touchedKeys(changes.Unlinked)}
@@ -53,8 +52,8 @@ func touchedKeys(list []store.Touched) []check.Touched {
 	return keys
 }
 
-// WholeState returns the whole data of the store, for the checker. If a rule set is active only at some
-// institutions, it runs in shadow.
+// WholeState returns a batch that initialises a checker from the store. A rule set that is active
+// at only some institutions runs in shadow.
 func WholeState(st *store.Store) (check.Batch, error) { return StateAt(st, "") }
 
 // StateAt is like WholeState, but returns the rule sets for the nodes of an institution.
@@ -82,8 +81,8 @@ func StateAt(st *store.Store, institution string) (check.Batch, error) {
 	return batch, err
 }
 
-// Protections returns all protections (subjects that must not be stopped by reports alone). The result is never
-// nil, because check.Batch needs an empty list to remove the last protection.
+// Protections returns the subjects that reports alone must not stop. The slice is never nil,
+// because check.Batch needs an empty slice to remove the last protection.
 func Protections(st *store.Store) ([]*risk.Protected, error) {
 	list, _, err := st.Protections()
 	if err != nil {

@@ -10,16 +10,16 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// streamQueue reads the messages of one stream as soon as they arrive, and records when they have arrived. So
-// the node can refuse a message that has waited too long.
+// streamQueue reads a stream's messages as soon as they arrive and timestamps them, so that the
+// node can refuse a message that has waited too long.
 type streamQueue struct {
 	*loadShedder
 	messages    chan *queuedMessage
-	freed       chan struct{} // gets a value when the queue has space again
-	handlerDone chan struct{} // closed when the handler has ended
+	freed       chan struct{} // signalled when the queue has space again
+	handlerDone chan struct{} // closed when the handler returns
 	streamBytes atomic.Int64  // total size of the waiting messages
-	waiting     atomic.Int64  // number of these messages, and of one that is being added
-	err         error         // why the stream has ended; set when messages is closed
+	waiting     atomic.Int64  // queued messages, including one being added
+	err         error         // why the stream ended; valid once messages is closed
 }
 
 type queuedMessage struct {
@@ -28,13 +28,13 @@ type queuedMessage struct {
 }
 
 const (
-	// If a stream has maxQueueMessages or maxQueueBytes in its queue, the node reads no further messages, and the
-	// flow control of HTTP/2 stops the caller.
+	// Once a stream's queue reaches either limit, the node stops reading, and HTTP/2 flow control
+	// blocks the caller.
 	maxQueueMessages = 256
 	maxQueueBytes    = 1 << 20
-	// maxBytesOfAllQueues is the maximum size of all queues together. If it is reached, each stream can
-	// still have one message in its queue.
-	maxBytesOfAllQueues = 64 << 20
+	// maxTotalQueueBytes limits all queues together. Each stream can always queue one message, even
+	// beyond this limit.
+	maxTotalQueueBytes = 64 << 20
 )
 
 var messagePool = sync.Pool{New: func() any { return &queuedMessage{} }}
@@ -50,10 +50,10 @@ type receiver interface {
 	RecvMsg(m any) error
 }
 
-// newStreamQueue starts the goroutine that reads the stream. The goroutine ends after the handler
-// has ended, and frees the remaining messages.
-func newStreamQueue(stream receiver, l *loadShedder) *streamQueue {
-	q := &streamQueue{loadShedder: l, messages: make(chan *queuedMessage, maxQueueMessages), freed: make(chan struct{}, 1), handlerDone: make(chan struct{})}
+// newStreamQueue starts the goroutine that reads the stream. After handlerDone is closed, that
+// goroutine frees the remaining messages and exits.
+func newStreamQueue(stream receiver, shedder *loadShedder) *streamQueue {
+	q := &streamQueue{loadShedder: shedder, messages: make(chan *queuedMessage, maxQueueMessages), freed: make(chan struct{}, 1), handlerDone: make(chan struct{})}
 	go func() {
 		q.read(stream)
 		close(q.messages)
@@ -96,12 +96,12 @@ func (q *streamQueue) read(stream receiver) {
 	}
 }
 
-// reserveBytes adds the size of a message to the counters. It returns false if the queues are full. But if a stream
-// has no other message in its queue, its message is always accepted.
+// reserveBytes accounts for a message's size, and returns false if that would exceed a limit. A
+// stream's only message is always accepted.
 func (q *streamQueue) reserveBytes(m *queuedMessage) bool {
 	size := int64(cap(m.Data))
 	streamBytes, allBytes := q.streamBytes.Add(size), q.queuedBytes.Add(size)
-	if q.waiting.Load() > 1 && (streamBytes > maxQueueBytes || allBytes > maxBytesOfAllQueues) {
+	if q.waiting.Load() > 1 && (streamBytes > maxQueueBytes || allBytes > maxTotalQueueBytes) {
 		q.releaseBytes(m)
 		return false
 	}
@@ -129,23 +129,23 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 	return m, nil
 }
 
-// isTooLate reports whether a message has waited too long and must be refused. checks is the number of checks in a
-// message. No message is refused if few checks wait behind it, because the machine may only have stopped for a
-// moment. No message is refused if only one message waits behind it, because a client is always allowed to send one
-// message before it has the last answer.
-func (q *streamQueue) isTooLate(m *queuedMessage, checks int) bool {
-	behind := q.waiting.Load()
-	return q.maxWait > 0 && behind > 1 && behind*int64(checks) >= minWaiting && q.clock()-m.arrivedAt > int64(q.maxWait)
+// isTooLate reports whether m has waited too long and must be refused. checksPerMessage estimates
+// the size of the queued messages. A short queue never causes a refusal, because the machine may
+// only have stalled briefly. Neither does a single queued message, because a client may always send
+// one message ahead.
+func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
+	queuedBehind := q.waiting.Load()
+	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minWaiting && q.clock()-m.arrivedAt > int64(q.maxWait)
 }
 
-// serve answers the messages of a stream, in their order.
+// serve answers the messages of a stream in order.
 func (s *Service) serve(stream interface {
 	receiver
 	SendMsg(m any) error
 }) error {
-	caller, response, lastChecks := s.config.CallerOf(stream.Context()), &wire.RawResponse{}, 1
+	caller, response, lastCheckCount := s.config.CallerOf(stream.Context()), &wire.RawResponse{}, 1
 	isShort := wantsShortAnswers(stream.Context())
-	queue := newStreamQueue(stream, s.load)
+	queue := newStreamQueue(stream, s.shedder)
 	defer close(queue.handlerDone)
 	for {
 		m, err := queue.next()
@@ -155,11 +155,12 @@ func (s *Service) serve(stream interface {
 		if err != nil {
 			return err
 		}
-		// The number of checks in this message is not known yet, so isTooLate gets the number of the last message.
-		if queue.isTooLate(m, lastChecks) {
-			err = s.load.refuse(m.Data, response)
+		// This message has not been decoded yet, so use the previous message's number of checks as
+		// an estimate.
+		if queue.isTooLate(m, lastCheckCount) {
+			err = s.shedder.refuse(m.Data, response)
 		} else {
-			lastChecks, err = s.answerBatch(stream.Context(), m.Data, caller, isShort, response)
+			lastCheckCount, err = s.answerBatch(stream.Context(), m.Data, caller, isShort, response)
 		}
 		m.release()
 		if err != nil {

@@ -21,18 +21,18 @@ func (e endlessStream) RecvMsg(m any) error {
 	return e.ctx.Err()
 }
 
-// The memory for waiting messages is limited, no matter how many streams there are. But each stream can always
-// have one message in its queue, so that each stream is answered.
+// The memory for queued messages is bounded, however many streams there are. Still, each stream can
+// queue one message, so that none starves.
 func TestMemoryOfWaitingMessagesIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const streams, messageBytes = 200, 100_000
+		const streamCount, messageBytes = 200, 100_000
 		ctx, cancel := context.WithCancel(t.Context())
 		shedder, queues := &loadShedder{clock: func() int64 { return 0 }}, []*streamQueue(nil)
-		for range streams {
+		for range streamCount {
 			queues = append(queues, newStreamQueue(endlessStream{ctx, messageBytes}, shedder))
 		}
 		synctest.Wait()
-		if queuedBytes := shedder.queuedBytes.Load(); queuedBytes < maxBytesOfAllQueues/2 || queuedBytes > maxBytesOfAllQueues+streams*2*messageBytes {
+		if queuedBytes := shedder.queuedBytes.Load(); queuedBytes < maxTotalQueueBytes/2 || queuedBytes > maxTotalQueueBytes+streamCount*2*messageBytes {
 			t.Errorf("%d bytes of messages wait", queuedBytes)
 		}
 		for i, q := range queues {

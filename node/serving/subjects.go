@@ -10,11 +10,11 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// Payer returns the subjects in a list that identify the payer or the payer's device, with their tokens (keyed hashes).
-// If the list has no device, Payer returns its terminals and stores instead. If an identifier cannot be read, it returns an
-// error. A placeholder such as "null" gets no tokens.
-func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]check.Subject, error) {
-	request, err := (&apiv1.CheckRequest{Subjects: list}).MarshalVT()
+// Payer returns the subjects that identify the payer or the payer's device, with their tokens
+// (keyed hashes). If there is no device, terminals and stores take its place. A placeholder such as
+// "null" gets no tokens, and an unreadable identifier is an error.
+func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
+	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -25,8 +25,8 @@ func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]chec
 	if err := s.keys.Missing(); err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	keys, payer := s.keys.Current(), []check.Subject{}
-	scratch.decoded.scopesVersion = keys.ScopesVersion // so that tokensOf accepts the tokens
+	keys, payerSubjects := s.keys.Current(), []check.Subject{}
+	scratch.decoded.scopesVersion = keys.ScopesVersion // so that subjectTokens accepts the tokens
 	hasDevice := false
 	for i := range scratch.decoded.subjects {
 		subject := check.Subject{Kind: scratch.decoded.subjects[i].kind, Role: scratch.decoded.subjects[i].role}
@@ -38,9 +38,9 @@ func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]chec
 		if !subject.IsPayer() && !subject.IsPayersDevice() && (hasDevice || !subject.IsPlace()) {
 			continue
 		}
-		subject.Asked, err = s.tokensOf(scratch, requested, keys)
+		subject.Asked, err = s.subjectTokens(scratch, requested, keys)
 		if err != nil {
-			if _, refused := status.FromError(err); refused {
+			if _, hasStatus := status.FromError(err); hasStatus {
 				return nil, err
 			}
 			return nil, wire.Refuse(codes.InvalidArgument, unreadableError(i, requested.kind, err))
@@ -48,7 +48,7 @@ func (s *Service) Payer(caller identity.Identity, list []*apiv1.Subject) ([]chec
 		if keys.isValueMissing(requested, subject.Asked) {
 			subject.Asked = nil
 		}
-		payer = append(payer, subject)
+		payerSubjects = append(payerSubjects, subject)
 	}
-	return payer, nil
+	return payerSubjects, nil
 }

@@ -5,16 +5,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tally counts the answers to one request. The counts are added to the metrics after the last answer, because
-// the processors would slow each other down if each check changed the metrics.
+// tally counts the answers to one request. It is flushed to the metrics at the end of the request,
+// to avoid contention on the shared counters.
 type tally struct {
 	answers [risk.Phases][risk.Deny + 1]uint32
 	stale   uint32
-	reasons [len(causeNames)]uint32
-	rules   map[string]uint32 // answers in which each rule has matched, by id
+	causes  [len(causeNames)]uint32
+	rules   map[string]uint32 // answers per rule id
 }
 
-// causeNames has the causes of an answer that is stricter than allow.
+// causeNames lists the possible causes of an answer that is stricter than allow.
 var causeNames = [...]string{"listing", "rule", risk.ReasonOverride, risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
 
 const (
@@ -22,10 +22,9 @@ const (
 	causeRule
 )
 
-// add counts an answer.
 func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	if !phase.Valid() {
-		phase = risk.PhaseIn // rules also treat an unknown phase like this one
+		phase = risk.PhaseIn // as the rules do
 	}
 	if v.Advice.Valid() {
 		t.answers[phase][v.Advice]++
@@ -41,23 +40,23 @@ func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	}
 }
 
-// countCause counts the cause of an answer, which is the first reason with the advice of the answer.
+// countCause counts the cause of an answer, which is the first reason that has the final advice.
 func (t *tally) countCause(v *risk.Verdict) {
 	for i := range v.Reasons {
 		if v.Reasons[i].Advice != v.Advice {
 			continue
 		}
-		cause := causeOf(v.Reasons[i].Rule)
-		if t.reasons[cause]++; cause == causeRule {
+		cause := causeIndex(v.Reasons[i].Rule)
+		if t.causes[cause]++; cause == causeRule {
 			t.countRule(v.Reasons[i].Rule)
 		}
 		return
 	}
 }
 
-// causeOf returns the index in causeNames for the field Rule of a reason. This field is empty for a listing. For
-// other reasons it is a name in causeNames or the id of a rule.
-func causeOf(rule string) int {
+// causeIndex returns the index in causeNames for a reason's Rule field. That field is empty for a
+// listing, and is otherwise a name from causeNames or a rule id.
+func causeIndex(rule string) int {
 	if rule == "" {
 		return causeListing
 	}
@@ -76,7 +75,7 @@ func (t *tally) countRule(id string) {
 	t.rules[id]++
 }
 
-// addTally adds a tally to the metrics, and sets its counts to zero.
+// addTally adds t to the metrics and resets t.
 func (m *Metrics) addTally(t *tally, checker *check.Checker) {
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
 		for advice, n := range t.answers[phase] {
@@ -91,16 +90,16 @@ func (m *Metrics) addTally(t *tally, checker *check.Checker) {
 		m.stale.Add(float64(t.stale))
 		t.stale = 0
 	}
-	for cause, n := range t.reasons {
+	for cause, n := range t.causes {
 		if n > 0 {
 			m.answersByCause[cause].Add(float64(n))
-			t.reasons[cause] = 0
+			t.causes[cause] = 0
 		}
 	}
 	if len(t.rules) == 0 {
 		return
 	}
-	counts := m.countersOf(checker.Load())
+	counts := m.currentRuleCounts(checker.Load())
 	for id, n := range t.rules {
 		if counts != nil && counts.byID[id] != nil { // nil if the rule set was just replaced
 			counts.byID[id].answers.Add(uint64(n))

@@ -8,16 +8,16 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Listings are found by tokens (keyed hashes of identifiers). CoversAllListings reports whether the tokens of an old
-// query still find all listings of its subjects. size is the size of the ledger when the tokens were made. A newer
-// listing can have a token that was made with a new key, or for an address prefix or parent domain of another length.
-// If this is possible, CoversAllListings returns false.
-func (k *Keys) CoversAllListings(subjects []check.Subject, size uint64) bool {
+// CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all
+// listings of its subjects. ledgerSize is the size of the ledger when the tokens were computed. It
+// returns false if a newer listing might use another key, institution name, address prefix length
+// or parent domain level.
+func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
-	return size >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
+	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
 }
 
-// mayNeedMoreTokens reports whether a subject can have listings that cannot be found with its tokens.
+// mayNeedMoreTokens reports whether the subject's tokens could miss a listing.
 func (s *KeyState) mayNeedMoreTokens(subject check.Subject) bool {
 	switch {
 	case hasScopes(subject.Kind) && s.Scopes != (token.ScopesInUse{}):
@@ -30,7 +30,8 @@ func (s *KeyState) mayNeedMoreTokens(subject check.Subject) bool {
 	})
 }
 
-// hasScopes reports whether a listing of an address prefix or of a parent domain can be about subjects of this kind.
+// hasScopes reports whether subjects of this kind can match the listing of an address prefix or a
+// parent domain.
 func hasScopes(kind risk.Kind) bool {
 	return kind == risk.KindIP || kind == risk.KindDomain || kind == risk.KindEmail || kind == risk.KindURL
 }

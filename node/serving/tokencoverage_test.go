@@ -8,7 +8,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// The tokens were made when the ledger had the size in the second column. The scopes were last changed at size 100.
+// The scopes last changed at ledger size 100. ledgerSize is the size at which the query's tokens
+// were computed.
 func TestOldTokensMayMissNewListings(t *testing.T) {
 	newSubject := func(kind risk.Kind, epochs ...risk.Epoch) check.Subject {
 		s := check.Subject{Kind: kind}
@@ -20,11 +21,11 @@ func TestOldTokensMayMissNewListings(t *testing.T) {
 	allScopes, noScopes := token.AllScopes(), token.ScopesInUse{}
 	severalNames := []risk.InstitutionCode{{Names: []risk.InstitutionName{{Name: "0102"}, {Name: "嘉联"}}}}
 	for name, c := range map[string]struct {
-		subject check.Subject
-		size    uint64
-		scopes  token.ScopesInUse
-		codes   []risk.InstitutionCode
-		want    bool
+		subject    check.Subject
+		ledgerSize uint64
+		scopes     token.ScopesInUse
+		codes      []risk.InstitutionCode
+		want       bool
 	}{
 		"an address, if no scope was added since the query": {newSubject(risk.KindIP, 1, 2), 100, allScopes, severalNames, true},
 		"a phone with tokens of both keys":                  {newSubject(risk.KindPhone, 1, 2), 99, allScopes, severalNames, true},
@@ -38,8 +39,8 @@ func TestOldTokensMayMissNewListings(t *testing.T) {
 		k := NewKeys(nil, nil)
 		k.current.Store(&KeyState{ScopesVersion: 3<<ownScopesShift | 100, Scopes: c.scopes, keys: []TokenKey{{Epoch: 1}, {Epoch: 2}},
 			directory: &risk.InstitutionCodes{List: c.codes}})
-		if got := k.CoversAllListings([]check.Subject{c.subject}, c.size); got != c.want {
-			t.Errorf("%s: %v, want %v", name, got, c.want)
+		if got := k.CoversAllListings([]check.Subject{c.subject}, c.ledgerSize); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

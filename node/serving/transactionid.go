@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// UsableTransactionID returns a transaction id, or an empty string if the id does not identify one
-// payment. An id is not usable if it is a placeholder, or if a spreadsheet has rounded it.
+// UsableTransactionID returns id, or "" if id does not identify a payment because it is a
+// placeholder or was rounded by a spreadsheet.
 func UsableTransactionID(id string) string {
 	if IsMissingTransactionID(id) || isRoundedNumber(id) {
 		return ""
@@ -27,11 +27,10 @@ func IsMissingTransactionID(id string) bool {
 }
 
 const (
-	// maxExactDigits is the maximum number of digits that remain exact if a program rounds a number.
-	// A spreadsheet keeps 15 exact digits.
+	// maxExactDigits is the most digits that survive rounding by a program. A spreadsheet keeps 15.
 	maxExactDigits = 17
-	// minRoundedZeros is the minimum number of zeros at the end of a rounded number. Fewer zeros
-	// can belong to a number that was not rounded.
+	// minRoundedZeros is the number of trailing zeros that indicates rounding. Fewer can occur
+	// naturally.
 	minRoundedZeros = 8
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-func TestPlaceholdersAndRoundedNumbersAreNoTransactionID(t *testing.T) {
+func TestPlaceholdersAndRoundedNumbersAreUnusableIDs(t *testing.T) {
 	for _, text := range []string{"", " ", "null", "NULL", "(null)", "undefined", "None", "0", "000000000000", "0000-0000", "00000000-0000-0000-0000-000000000000", "-", "N/A", "无", "-1", "0.0",
 		"4.20000E+27", "4.2000028172026125e+27", "4200002817202610000000000000"} {
 		if got := UsableTransactionID(text); got != "" {
@@ -21,7 +21,7 @@ func TestPlaceholdersAndRoundedNumbersAreNoTransactionID(t *testing.T) {
 	}
 	for _, text := range []string{"1", "T-1", "635710005001", "000000000001", "1000000000000000000", "4200002817202612231234567890", "null-7", "ABCD", "A1E+5", "无锡-1", "2026-12-23T10:00:00+08:00"} {
 		if got := UsableTransactionID(text); got != text {
-			t.Errorf("%q becomes %q", text, got)
+			t.Errorf("UsableTransactionID(%q) = %q, want it unchanged", text, got)
 		}
 	}
 	id := "T-20261222-00000001"
@@ -41,7 +41,7 @@ rules:
   - {id: many, phase: [pre, in], when: payee.count_1h >= 3, advice: limit, reason: {en: a, zh: 一}}
 `)
 	server := f.redis()
-	sendCheckBy := map[string]func(payer int, transactionID, merchant string) string{
+	senders := map[string]func(payer int, transactionID, merchant string) string{
 		"gRPC": func(payer int, transactionID, merchant string) string {
 			answer, err := f.Answer(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: transactionID, Amount: 50000, Currency: "CNY"}, Subjects: []*apiv1.Subject{
 				{Kind: "account", Role: "payer", Value: fmt.Sprintf("0102/62220290000%05d", payer)}, {Kind: "merchant", Role: "payee", Value: merchant}}}, nodeCaller)
@@ -59,13 +59,13 @@ rules:
 			return answer.Advice
 		},
 	}
-	merchants := 0
-	for method, sendCheck := range sendCheckBy {
+	merchantNumber := 0
+	for method, sendCheck := range senders {
 		for _, transactionID := range []string{"", "null", "0", "000000000000", "N/A", "-1"} {
-			merchants++
+			merchantNumber++
 			for i, want := range []string{"allow", "allow", "allow", "limit"} {
 				for range 3 { // a repeated check of the same payment does not count again
-					if got := sendCheck(i, transactionID, fmt.Sprintf("0102/%d", merchants)); got != want {
+					if got := sendCheck(i, transactionID, fmt.Sprintf("0102/%d", merchantNumber)); got != want {
 						t.Errorf("%s, payment %d with the transaction id %q: %s, want %s", method, i+1, transactionID, got, want)
 					}
 				}

@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// If a request shows that the calling program has a mistake, the node refuses the request. If only the data of one
-// payment is wrong, the node checks the readable part, and the answer has a note (a reason that names the unreadable
-// field).
+// A request that reveals a bug in the calling program is refused. If only the data of one payment
+// is bad, the node checks the readable part and adds a note. A note is a reason in the answer that
+// identifies the bad field.
 
 // errEmptyRequest is the error for an empty request. Some libraries drop fields with unknown names, so a program with a
 // wrong field name can send an empty request.
@@ -31,41 +31,41 @@ type unreadSubjects struct {
 }
 
 // noteUnread adds a note about a subject whose identifier cannot be read.
-func (s *Service) noteUnread(q *check.Query, unread *unreadSubjects, i int, kind risk.Kind, err error) {
+func (s *Service) noteUnread(q *check.Query, unread *unreadSubjects, subjectIndex int, kind risk.Kind, err error) {
 	if unread.count++; unread.firstErr == nil {
-		unread.firstErr = unreadableError(i, kind, err)
+		unread.firstErr = unreadableError(subjectIndex, kind, err)
 	}
-	s.addNote(q, "subjects.value", check.Note{Subject: i, Fails: true,
-		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", i, kind, faultOf(err)),
-		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", i+1, kind.Chinese(), chineseFaultOf(err))})
+	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
+		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
+		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
 }
 
 // unreadableError returns the error for a subject whose identifier cannot be read.
-func unreadableError(i int, kind risk.Kind, err error) error {
+func unreadableError(subjectIndex int, kind risk.Kind, err error) error {
 	return bilingual.Errorf("第 %[4]d 个主体（%[2]s）的标识无法识别：%[5]v",
-		"subjects[%[1]d].value: this %[2]s cannot be read: it %[3]s", i, kind, faultOf(err), i+1, err)
+		"subjects[%[1]d].value: this %[2]s cannot be read: it %[3]s", subjectIndex, kind, describeProblem(err), subjectIndex+1, err)
 }
 
-// faultOf returns the text of an error about an identifier, without the name of the field.
-func faultOf(err error) string {
+// describeProblem returns the text of an identifier error without its field prefix.
+func describeProblem(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok {
 		return refusal.Text
 	}
 	return strings.TrimPrefix(err.Error(), "value: ")
 }
 
-// chineseFaultOf is like faultOf, but returns the Chinese text. If the calling program has found the error, there is
-// only an English text, and chineseFaultOf returns a general one.
-func chineseFaultOf(err error) string {
+// describeProblemInChinese is like describeProblem. If the error has no Chinese text, for example
+// because it came from the caller, it returns a generic text.
+func describeProblemInChinese(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.InChinese != "" {
 		return refusal.InChinese
 	}
 	return cmp.Or(bilingual.Chinese(err), "请更正后重新查询")
 }
 
-// handleNoSubjects refuses a query if none of its subjects can be read. If the query has no subjects at all, it adds a
-// note to the answer, because the caller has probably forgotten the subjects. isConfirmed is true if the caller has
-// confirmed that the payment has no subjects.
+// handleNoSubjects refuses a query if none of its subjects is readable. If the query has no
+// subjects at all, it adds a note, because the caller probably forgot them. isConfirmed suppresses
+// that note.
 func (s *Service) handleNoSubjects(q *check.Query, unread *unreadSubjects, isConfirmed bool) error {
 	switch {
 	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && isConfirmed:
@@ -77,32 +77,31 @@ func (s *Service) handleNoSubjects(q *check.Query, unread *unreadSubjects, isCon
 		return wire.Refuse(codes.InvalidArgument, unread.firstErr)
 	}
 	s.addNote(q, "subjects", check.Note{Subject: -1, Fails: true,
-		Text:   "subjects: are missing, so no listing was looked up; name the payer and the payee, or set no_subjects if the payment has none",
+		Text:   "subjects: are missing, so no listing was looked up; specify the payer and the payee, or set no_subjects if the payment has none",
 		TextZH: "该笔交易未提供任何主体，未查询名单；请提供付款方和收款方，确无主体时请设置 no_subjects"})
 	return nil
 }
 
-// addNote adds a note to the answer, and counts it in the metrics, so that an operator notices if a program fills a
-// field with wrong values. The field is a name from check.proto without an index, such as payment.channel or
-// subjects.value.
+// addNote adds a note to the answer and counts it in the metrics, so that operators notice a client
+// that sends bad values. field is a path from check.proto without indexes, such as subjects.value.
 func (s *Service) addNote(q *check.Query, field string, n check.Note) {
 	s.metrics.Noted(field)
 	q.Notes = append(q.Notes, n)
 }
 
-// noteUnknownCode adds a note if an identifier has an institution code that is not in the directory. The node then does
-// not know the institution's other codes, and cannot find listings with these codes.
-func (s *Service) noteUnknownCode(q *check.Query, i int, subject *requestSubject, codes *token.Codes) {
+// noteUnknownCode adds a note if an identifier's institution code is not in the directory. Listings
+// under the institution's other codes cannot be found in that case.
+func (s *Service) noteUnknownCode(q *check.Query, subjectIndex int, subject *requestSubject, codes *token.Codes) {
 	if subject.value == "" || subject.unreadable || !risk.KindsWithCodes.Has(subject.kind) && (subject.kind != risk.KindWallet || token.IsKnownWallet(subject.value)) {
 		return
 	}
 	value, err := token.Normalise(subject.kind, subject.value)
 	if err != nil {
-		return // noteUnread has added a note already
+		return // noteUnread already added a note
 	}
 	if state, code := codes.StateOf(subject.kind, value.Value); state == token.CodeUnknown {
-		s.addNote(q, "subjects.value", check.Note{Subject: i,
-			Text:   fmt.Sprintf("subjects[%d].value: %s", i, token.UnknownCode(subject.kind, code)),
+		s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex,
+			Text:   fmt.Sprintf("subjects[%d].value: %s", subjectIndex, token.UnknownCode(subject.kind, code)),
 			TextZH: token.UnknownCodeChinese(code)})
 	}
 }

@@ -20,7 +20,8 @@ const (
 	damagedPhone            = "1.39E+10"
 )
 
-// newStrictFixture returns a fixture with one listed phone. In its rule set, the advice for errors is limit.
+// newStrictFixture returns a fixture with one listed phone, and a rule set whose on_error advice is
+// limit.
 func newStrictFixture(t *testing.T) *fixture {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindPhone, listedPhone)
@@ -28,12 +29,12 @@ func newStrictFixture(t *testing.T) *fixture {
 	return f
 }
 
-// grpcMethods returns a function for each gRPC method that answers checks, by the name of the method.
+// grpcMethods returns a caller for each gRPC check method, keyed by method name.
 func (f *fixture) grpcMethods() map[string]func(*apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	ctx := f.t.Context()
 	answerAsBatch := func(answer func(data []byte) (*apiv1.CheckBatchResponse, error)) func(*apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-		return func(q *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-			data, err := (&apiv1.CheckBatchRequest{Checks: []*apiv1.CheckRequest{q}}).MarshalVT()
+		return func(req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+			data, err := (&apiv1.CheckBatchRequest{Checks: []*apiv1.CheckRequest{req}}).MarshalVT()
 			if err != nil {
 				return nil, err
 			}
@@ -45,8 +46,8 @@ func (f *fixture) grpcMethods() map[string]func(*apiv1.CheckRequest) (*apiv1.Che
 		}
 	}
 	return map[string]func(*apiv1.CheckRequest) (*apiv1.CheckResponse, error){
-		"Check": func(q *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-			data, err := q.MarshalVT()
+		"Check": func(req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+			data, err := req.MarshalVT()
 			if err != nil {
 				return nil, err
 			}
@@ -83,7 +84,7 @@ func newPhonePayees(values ...string) (subjects []*apiv1.Subject) {
 func TestEmptyRequestIsRefused(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
-		for name, q := range map[string]*apiv1.CheckRequest{
+		for name, req := range map[string]*apiv1.CheckRequest{
 			"no fields":                              {},
 			"an empty payment":                       {Payment: &apiv1.Payment{}},
 			"only options for the answer":            {MaxAgeMs: 1000, ScopesVersion: 5, Explain: true},
@@ -93,15 +94,14 @@ func TestEmptyRequestIsRefused(t *testing.T) {
 			"a phone that lost its token":            {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
 			"a phone that the caller could not read": {ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone", Unread: "has no country code"}}},
 		} {
-			if a, err := check(q); status.Code(err) != codes.InvalidArgument || strings.Contains(err.Error(), damagedPhone) {
-				t.Errorf("%s: %s: %v, %v", method, name, a, err)
+			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || strings.Contains(err.Error(), damagedPhone) {
+				t.Errorf("%s: %s: %v, %v", method, name, resp, err)
 			}
 		}
 	}
 }
 
-// If a check is incomplete, the answer must have the rule set's advice for errors, and a reason. It must never be allow
-// without a reason.
+// An incomplete check must get the rule set's on_error advice and a reason, never a silent allow.
 func TestIncompleteCheckGetsTheAdviceForErrors(t *testing.T) {
 	f := newStrictFixture(t)
 	payment := &apiv1.Payment{Amount: 1000, Currency: "CNY"}
@@ -126,16 +126,16 @@ func TestIncompleteCheckGetsTheAdviceForErrors(t *testing.T) {
 			"an address, if no address is listed": {&apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "ip"}}}, "allow", false, ""},
 			"a complete check":                    {&apiv1.CheckRequest{Subjects: newPhonePayees(cleanPhone)}, "allow", false, ""},
 		} {
-			a, err := check(c.request)
+			resp, err := check(c.request)
 			if err != nil {
 				t.Errorf("%s: %s: %v", method, name, err)
 				continue
 			}
-			index := slices.IndexFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput })
-			if a.Advice != c.advice || a.Listed != c.listed || (index >= 0) != (c.wantReason != "") {
-				t.Errorf("%s: %s: %v", method, name, a)
-			} else if index >= 0 && (!strings.HasPrefix(a.Reasons[index].Text, c.wantReason) || strings.Contains(a.String(), damagedPhone) || a.Reasons[index].TextZh == "") {
-				t.Errorf("%s: %s: the reason is %v", method, name, a.Reasons[index])
+			index := slices.IndexFunc(resp.Reasons, func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput })
+			if resp.Advice != c.advice || resp.Listed != c.listed || (index >= 0) != (c.wantReason != "") {
+				t.Errorf("%s: %s: %v", method, name, resp)
+			} else if index >= 0 && (!strings.HasPrefix(resp.Reasons[index].Text, c.wantReason) || strings.Contains(resp.String(), damagedPhone) || resp.Reasons[index].TextZh == "") {
+				t.Errorf("%s: %s: the reason is %v", method, name, resp.Reasons[index])
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func TestIncompleteCheckGetsTheAdviceForErrors(t *testing.T) {
 	}
 }
 
-// These subjects show that the calling program has a mistake, so the whole request is refused.
+// These subjects reveal a bug in the calling program, so the whole request is refused.
 func TestInvalidSubjectsAreRefused(t *testing.T) {
 	f := newStrictFixture(t)
 	token := []*apiv1.AskedToken{{Epoch: 1, Token: make([]byte, 16)}}
@@ -157,9 +157,9 @@ func TestInvalidSubjectsAreRefused(t *testing.T) {
 			"unreadable, with a value":       {Kind: "phone", Unread: "is empty", Value: cleanPhone},
 			"unreadable, with a long reason": {Kind: "phone", Unread: strings.Repeat("x", maxUnreadBytes+1)},
 		} {
-			q := &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: append(newPhonePayees(listedPhone), invalidSubject)}
-			if a, err := check(q); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "subjects[1].") {
-				t.Errorf("%s: %s: %v, %v", method, name, a, err)
+			req := &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: append(newPhonePayees(listedPhone), invalidSubject)}
+			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "subjects[1].") {
+				t.Errorf("%s: %s: %v, %v", method, name, resp, err)
 			}
 		}
 	}
@@ -172,9 +172,9 @@ func TestUnreadableSubjectIsExplainedInChinese(t *testing.T) {
 			"第2个主体的标识（手机号）无法识别，未查询名单：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略": {Kind: "phone", Value: "12345"},
 			"第2个主体的标识（银行卡）无法识别，未查询名单：请更正后重新查询":                                      {Kind: "card", Unread: "has a wrong check digit"},
 		} {
-			a, err := check(&apiv1.CheckRequest{Subjects: append(newPhonePayees(cleanPhone), subject)})
-			if err != nil || !slices.ContainsFunc(a.Reasons, func(r *apiv1.Reason) bool { return r.TextZh == want }) {
-				t.Errorf("%s: %v, %v; want %s", method, a, err, want)
+			resp, err := check(&apiv1.CheckRequest{Subjects: append(newPhonePayees(cleanPhone), subject)})
+			if err != nil || !slices.ContainsFunc(resp.Reasons, func(r *apiv1.Reason) bool { return r.TextZh == want }) {
+				t.Errorf("%s: %v, %v; want %s", method, resp, err, want)
 			}
 		}
 	}
@@ -183,9 +183,9 @@ func TestUnreadableSubjectIsExplainedInChinese(t *testing.T) {
 func TestAListedPayeeIsExplainedInChineseToo(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
-		a, err := check(&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone)})
-		if err != nil || len(a.Weights) != 1 || !strings.HasPrefix(a.Weights[0].Text, "1 independent origin") || !strings.HasPrefix(a.Weights[0].TextZh, "1 个独立来源") {
-			t.Errorf("%s: %v, %v", method, a, err)
+		resp, err := check(&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone)})
+		if err != nil || len(resp.Weights) != 1 || !strings.HasPrefix(resp.Weights[0].Text, "1 independent origin") || !strings.HasPrefix(resp.Weights[0].TextZh, "1 个独立来源") {
+			t.Errorf("%s: %v, %v", method, resp, err)
 		}
 	}
 }
@@ -194,16 +194,16 @@ func TestRequestWithoutAReadableSubjectNamesTheField(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
 		for value, want := range map[string]string{"4711": "subjects[0].value: this merchant cannot be read: it is not of two parts; write acquirer/number", "": "subjects[0].value: this merchant cannot be read: it is empty; "} {
-			a, err := check(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Value: value}}})
+			resp, err := check(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Value: value}}})
 			if status.Code(err) != codes.InvalidArgument || !strings.HasPrefix(status.Convert(err).Message(), want) {
-				t.Errorf("%s: %q: %v, %v", method, value, a, err)
+				t.Errorf("%s: %q: %v, %v", method, value, resp, err)
 			}
 		}
 	}
 }
 
 // Clients begin a stream with an empty batch.
-func TestABatchOfNoChecksHasNoAnswers(t *testing.T) {
+func TestEmptyBatchHasNoAnswers(t *testing.T) {
 	s, response := newStrictFixture(t), &wire.RawResponse{}
 	if count, err := s.Batch(t.Context(), nil, nodeCaller, response); err != nil || count != 0 || len(response.Data) != 0 {
 		t.Errorf("%d checks, %x, %v", count, response.Data, err)
@@ -229,7 +229,7 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 		{args: "payee.phone=" + cleanPhone, advice: "allow"},
 		{args: "payee.device=NULL amount=100 currency=CNY", advice: "limit", wantReason: "subjects[0].value: is a placeholder"},
 		{args: "payer.device=NULL amount=100 currency=CNY", advice: "allow"},
-		{args: "payee.phone=" + damagedPhone}, // without advice: the answer is an error
+		{args: "payee.phone=" + damagedPhone}, // no advice means that an error is expected
 		{args: "payee.phone="},
 		{args: "no_subjects=true"},
 		{args: "amount=1000 no_subjects=perhaps"},
@@ -244,32 +244,32 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 		}
 		_, text, _ := strings.Cut(answer, "\r\n")
 		text, _, _ = strings.Cut(text, "\r\n")
-		var a apiv1.Answer
-		if err := json.Unmarshal([]byte(text), &a); err != nil || a.Advice != c.advice || a.Listed != c.listed {
+		var resp apiv1.Answer
+		if err := json.Unmarshal([]byte(text), &resp); err != nil || resp.Advice != c.advice || resp.Listed != c.listed {
 			t.Errorf("%s: %s (%v)", c.args, answer, err)
 			continue
 		}
-		index := slices.IndexFunc(a.Reasons, func(r apiv1.AnswerReason) bool { return r.Rule == risk.ReasonInput })
-		if (index >= 0) != (c.wantReason != "") || index >= 0 && !strings.HasPrefix(a.Reasons[index].Text, c.wantReason) {
-			t.Errorf("%s: %+v", c.args, a.Reasons)
+		index := slices.IndexFunc(resp.Reasons, func(r apiv1.AnswerReason) bool { return r.Rule == risk.ReasonInput })
+		if (index >= 0) != (c.wantReason != "") || index >= 0 && !strings.HasPrefix(resp.Reasons[index].Text, c.wantReason) {
+			t.Errorf("%s: %+v", c.args, resp.Reasons)
 		}
 	}
 }
 
-// Nodes answered these requests years ago, so Historical must answer them.
+// Nodes used to answer these requests, so Historical must too.
 func TestHistoricalAnswersRequestsThatNodesRefuseToday(t *testing.T) {
 	f := newStrictFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, q := range map[string]*apiv1.CheckRequest{
+	for name, req := range map[string]*apiv1.CheckRequest{
 		"an empty request":         {},
 		"only a currency":          {Payment: &apiv1.Payment{Currency: "CNY"}},
 		"a subject without tokens": {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
 	} {
-		if a, err := historical.Check(t.Context(), q); err != nil || a.Advice != "step_up" || a.Reasons[0].Rule != risk.ReasonInput {
-			t.Errorf("%s: %v, %v", name, a, err)
+		if resp, err := historical.Check(t.Context(), req); err != nil || resp.Advice != "step_up" || resp.Reasons[0].Rule != risk.ReasonInput {
+			t.Errorf("%s: %v, %v", name, resp, err)
 		}
 	}
 }

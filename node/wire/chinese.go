@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AddChinese adds missing Chinese texts that follow from other fields of an answer. Answers are
-// stored without them, to save disk space, and nodes of older versions do not send them.
+// AddChinese fills in an answer's missing Chinese texts, which it derives from the other fields.
+// Answers are stored without these texts to save disk space, and older nodes do not send them.
 func AddChinese(answer *apiv1.CheckResponse) {
 	for _, reason := range answer.GetReasons() {
 		addExitInChinese(reason.Exit)
@@ -26,13 +26,14 @@ func addExitInChinese(exit *apiv1.Exit) {
 	exit.HowZh, exit.PapersZh, exit.WhomZh = chinese.How, chinese.Papers, chinese.Whom
 }
 
-// weightInChinese returns an empty text for an advice that only newer nodes know.
+// weightInChinese returns the Chinese text for a weight, or "" if this release does not know its
+// advice.
 func weightInChinese(weight *apiv1.Weight) string {
-	atMost, err := risk.ParseAdvice(weight.AtMost)
+	maxAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if err != nil {
 		return ""
 	}
 	w := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority,
-		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: atMost, Policy: weight.Policy}
+		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: maxAdvice, Policy: weight.Policy}
 	return w.Chinese()
 }

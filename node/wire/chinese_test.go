@@ -9,9 +9,9 @@ import (
 
 func TestAnAnswerHasItsTextsInChinese(t *testing.T) {
 	defaultExit := risk.DefaultExit()
-	ownExit := risk.Exit{How: "请致电本行客服。", Days: 5}
+	customExit := risk.Exit{How: "请致电本行客服。", Days: 5}
 	answer := &apiv1.CheckResponse{
-		Reasons: []*apiv1.Reason{{Exit: Exit(&defaultExit)}, {Exit: Exit(&ownExit)}, {Rule: "payee-black-grave"}},
+		Reasons: []*apiv1.Reason{{Exit: Exit(&defaultExit)}, {Exit: Exit(&customExit)}, {Rule: "payee-black-grave"}},
 		Weights: []*apiv1.Weight{
 			{Origins: 1, Confidence: 500, AtMost: "step_up"},
 			{Origins: 2, Confidence: 750, AtMost: "deny", Authority: true, NameOnly: true, ReviewDue: true, Policy: 3},
@@ -21,10 +21,10 @@ func TestAnAnswerHasItsTextsInChinese(t *testing.T) {
 	AddChinese(answer)
 	exit := answer.Reasons[0].Exit
 	if exit.How != defaultExit.How || exit.HowZh != defaultExit.Chinese().How || exit.PapersZh != defaultExit.Chinese().Papers || exit.WhomZh != defaultExit.Chinese().Whom || exit.HowZh == exit.How {
-		t.Errorf("the usual texts: %v", exit)
+		t.Errorf("default texts: got %v, want Chinese translations", exit)
 	}
-	if exit := answer.Reasons[1].Exit; exit.HowZh != ownExit.How {
-		t.Errorf("a text of the reporter's own: %v", exit)
+	if exit := answer.Reasons[1].Exit; exit.HowZh != customExit.How {
+		t.Errorf("custom text: got %v, want it copied unchanged", exit)
 	}
 	for i, want := range []string{
 		"1 个独立来源；可信度 500/1000，最多可建议远程核身（共享策略 0）",
@@ -35,11 +35,11 @@ func TestAnAnswerHasItsTextsInChinese(t *testing.T) {
 			t.Errorf("weight %d: %s, want %s", i, got, want)
 		}
 	}
-	AddChinese(nil) // an answer that was not found
+	AddChinese(nil) // must not panic
 }
 
-// Texts from a newer node must stay, because the newer node may know more than this node, such as
-// another advice.
+// Texts from a newer node must be kept, because they may describe values that this release does not
+// know.
 func TestAddChineseKeepsExistingTexts(t *testing.T) {
 	answer := &apiv1.CheckResponse{
 		Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: risk.DefaultExit().How, HowZh: "请联系我们。"}}},

@@ -17,8 +17,8 @@ type vtMessage interface {
 	SizeVT() int
 }
 
-// codec is the codec "proto". It uses the generated methods for all messages of api/v1, and
-// reflection for other messages, such as health checks.
+// codec replaces gRPC's "proto" codec. It uses the generated methods for all messages of api/v1,
+// and reflection for other messages, such as health checks.
 type codec struct{ fallback encoding.CodecV2 }
 
 // NewCodec returns the codec for a server or a connection. It is not registered, because that would
@@ -71,12 +71,12 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// UnknownFields is a part of the error of [KnownFieldsOnly]. By this text, a caller recognises a
-// node that is older than the request.
+// UnknownFields appears in the error of [KnownFieldsOnly]. Clients look for it to detect a node
+// that is too old for their request.
 const UnknownFields = "fields that this node does not know"
 
-// KnownFieldsOnly returns an error if a message has fields that this program does not know.
-// Otherwise, the caller would think that these fields had an effect.
+// KnownFieldsOnly returns an error if a message has unknown fields, so that the caller does not
+// wrongly assume that they took effect.
 func KnownFieldsOnly(messages ...protobuf.Message) error {
 	for _, m := range messages {
 		if unknown := m.ProtoReflect().GetUnknown(); len(unknown) > 0 {

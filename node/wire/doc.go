@@ -1,3 +1,4 @@
-// Package wire has the gRPC codec of a node, and converts between the types of package risk and the
-// messages of api/v1. Package serving decodes checks itself, because this is faster.
+// Package wire provides a node's gRPC codec, and converts between the types of package risk and the
+// messages of api/v1. Check requests are an exception: package serving decodes them itself, for
+// speed.
 package wire

@@ -31,9 +31,9 @@ func (r *refusal) GRPCStatus() *status.Status { return status.Convert(r.error) }
 
 func (r *refusal) Unwrap() error { return r.cause }
 
-// AddErrorDetails adds details to the error of a call. If the text begins with the name of a field,
-// programs get this field as a google.rpc.BadRequest. If there is a Chinese text, people get it as
-// a google.rpc.LocalizedMessage, which comes last.
+// AddErrorDetails attaches gRPC details to err. An InvalidArgument error whose text starts with a
+// field name gets a google.rpc.BadRequest. An error with a Chinese text gets a
+// google.rpc.LocalizedMessage, as its last detail.
 func AddErrorDetails(err error) error {
 	if err == nil {
 		return nil
@@ -49,8 +49,8 @@ func AddErrorDetails(err error) error {
 	if len(details) == 0 {
 		return err
 	}
-	if explained, detailsErr := st.WithDetails(details...); detailsErr == nil {
-		return explained.Err()
+	if detailed, detailsErr := st.WithDetails(details...); detailsErr == nil {
+		return detailed.Err()
 	}
 	return err
 }

@@ -33,14 +33,14 @@ func TestErrorDetailsNameTheField(t *testing.T) {
 	}
 }
 
-// Programs look for BadRequest and RetryInfo at the beginning of the details, so the Chinese text
-// must come last.
+// Clients expect BadRequest and RetryInfo to be the first details, so the Chinese text must come
+// last.
 func TestChineseTextIsTheLastDetail(t *testing.T) {
 	cause := bilingual.Errorf("金额须大于 0", "amount: must be more than 0")
 	busy, _ := status.New(codes.ResourceExhausted, "ask again").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(1)})
 	for _, c := range []struct {
-		err     error
-		details string
+		err         error
+		wantDetails string
 	}{
 		{Refuse(codes.InvalidArgument, cause), "BadRequest LocalizedMessage "},
 		{Refuse(codes.NotFound, fmt.Errorf("order 7: %w", cause)), "LocalizedMessage "},
@@ -48,7 +48,7 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 		{&refusal{busy.Err(), cause}, "RetryInfo LocalizedMessage "},
 		{busy.Err(), "RetryInfo "},
 	} {
-		got, last := "", ""
+		got, localized := "", ""
 		for _, detail := range status.Convert(AddErrorDetails(c.err)).Details() {
 			switch detail := detail.(type) {
 			case *errdetails.BadRequest:
@@ -57,11 +57,11 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 				got += "RetryInfo "
 			case *errdetails.LocalizedMessage:
 				got += "LocalizedMessage "
-				last = detail.Locale + " " + detail.Message
+				localized = detail.Locale + " " + detail.Message
 			}
 		}
-		if got != c.details || errors.Is(c.err, cause) && last != "zh-CN 金额须大于 0" {
-			t.Errorf("%v has the details %q and the Chinese text %q, want %q", c.err, got, last, c.details)
+		if got != c.wantDetails || errors.Is(c.err, cause) && localized != "zh-CN 金额须大于 0" {
+			t.Errorf("%v has the details %q and the Chinese text %q, want %q", c.err, got, localized, c.wantDetails)
 		}
 	}
 	if err := busy.Err(); AddErrorDetails(nil) != nil || AddErrorDetails(err) != err || testing.AllocsPerRun(10, func() { _ = AddErrorDetails(nil) }) != 0 {

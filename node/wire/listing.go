@@ -66,7 +66,7 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 	return messages
 }
 
-// caseListings returns the id of a case, and its listings with their kinds.
+// caseListings returns the id and the members of a case, the group of listings from one report.
 func caseListings(c *risk.Case) (id string, list []*apiv1.CaseListing) {
 	if c == nil || len(c.Members) == 0 {
 		return "", nil

@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Millis returns the duration for a field in milliseconds. If the value is too large, the result is
-// the longest duration of the same sign.
+// Millis converts milliseconds to a duration, saturating on overflow.
 func Millis(ms int64) time.Duration {
 	const limit = int64(math.MaxInt64 / time.Millisecond)
 	return time.Duration(min(max(ms, -limit), limit)) * time.Millisecond
@@ -20,12 +19,12 @@ func Scope(s risk.Scope) *apiv1.Scope {
 	return &apiv1.Scope{Family: uint32(s.Family), Length: uint32(s.Length)}
 }
 
-// ScopeOf returns the scope in a message. Without a message, it is the scope of an exact value.
+// ScopeOf converts a message to a scope. A nil message yields the scope of an exact value.
 func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }
 
-// Exit returns the message about the way to appeal a listing, or nil if there is none.
+// Exit returns the message with a listing's appeal instructions, or nil if there are none.
 func Exit(e *risk.Exit) *apiv1.Exit {
 	if e == nil || *e == (risk.Exit{}) {
 		return nil
@@ -38,8 +37,8 @@ func Head(h risk.Head) *apiv1.Head {
 	return &apiv1.Head{Size: h.Size, Root: h.Root[:]}
 }
 
-// Taken returns the number of institutions for each action that members have taken because of a
-// listing. It does not name the institutions.
+// Taken returns, for each action taken because of a listing, the number of institutions that took
+// it.
 func Taken(taken *risk.Taken) []*apiv1.Taken {
 	var messages []*apiv1.Taken
 	for action, n := range taken {

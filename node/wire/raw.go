@@ -9,15 +9,15 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// RawRequest is a request that is not decoded. Data is valid until the next request is read or
+// RawRequest is an undecoded request. Data is valid until the next request is read or
 // [RawRequest.Free] is called.
 type RawRequest struct {
 	Data   []byte
 	buffer mem.Buffer
 }
 
-// pooledBytes is the second largest buffer in gRPC's pool. The largest has a megabyte, which would
-// waste memory for most requests.
+// pooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
+// because its next size, a megabyte, would waste memory.
 const pooledBytes = 32 << 10
 
 func (r *RawRequest) set(data mem.BufferSlice) {
@@ -38,7 +38,7 @@ func (r *RawRequest) Free() {
 	r.buffer, r.Data = nil, nil
 }
 
-// RawResponse is an encoded CheckBatchResponse. It can be reused as soon as it was sent.
+// RawResponse is an encoded CheckBatchResponse. It can be reused as soon as it has been sent.
 type RawResponse struct{ Data []byte }
 
 // Add appends an answer.
@@ -51,7 +51,7 @@ func (r *RawResponse) Add(m *apiv1.CheckResponse) {
 	_, _ = m.MarshalToSizedBufferVT(r.Data[from:]) // the buffer is large enough, so this cannot fail
 }
 
-// copyData returns a copy of the response, because the transport needs it for longer.
+// copyData returns a copy of the data, because the transport may hold on to it after r is reused.
 func (r *RawResponse) copyData() mem.BufferSlice {
 	return mem.BufferSlice{mem.Copy(r.Data, mem.DefaultBufferPool())}
 }

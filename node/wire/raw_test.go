@@ -13,7 +13,7 @@ func TestBufferFitsTheRequest(t *testing.T) {
 		var r RawRequest
 		r.set(mem.BufferSlice{mem.SliceBuffer(make([]byte, size/2)), mem.SliceBuffer(make([]byte, size-size/2))})
 		if len(r.Data) != size || cap(r.Data) > size+size/4 {
-			t.Errorf("%d bytes take %d", size, cap(r.Data))
+			t.Errorf("a request of %d bytes got a buffer of %d", size, cap(r.Data))
 		}
 		r.Free()
 	}

@@ -219,7 +219,7 @@ var guards = map[string]bug{
 	"a bad record ends the reading of its image": {"store/loader.go",
 		"close(l.work)\n\t\tl.work = nil\n\t\treturn l.group.Wait()", "return l.group.Wait()", "store", "TestBadRecordBefore"},
 	"what waits on all streams is bounded": {"node/serving/stream.go",
-		"allBytes > maxBytesOfAllQueues", "allBytes < 0", "node/serving", "TestMemoryOfWaitingMessages"},
+		"allBytes > maxTotalQueueBytes", "allBytes < 0", "node/serving", "TestMemoryOfWaitingMessages"},
 	"a request takes no more than it is long": {"node/wire/raw.go",
 		"if data.Len() > pooledBytes {", "if data.Len() > 1<<30 {", "node/wire", "TestBufferFitsTheRequest"},
 	"doors that nobody uses make room": {"consensus/door.go",
