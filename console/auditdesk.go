@@ -54,6 +54,9 @@ func (c *Console) auditPages() pages {
 // explainAuditError explains an error from package audit. That package reports errors in English
 // only, so explainAuditError adds a Chinese hint on Chinese pages.
 func (l locale) explainAuditError(err error) *errorView {
+	if isPageError(err) {
+		return l.explainError(err)
+	}
 	result := l.explainCallError(err)
 	if result == nil || result.Hint != "" {
 		return result

@@ -80,7 +80,7 @@ func TestHubStartPageNamesDecisionsOnComplaints(t *testing.T) {
 	web := openLink(t, c, "today")
 	page := web.getLoaded("today")
 	wantInOrder(t, page, "What has happened", "Complaint: The hub decides: the listing ends")
-	if strings.Contains(page, "gives in") {
+	if strings.Contains(page, "The reporter accepts the objection") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")
 	}
 	wantTexts(t, web.get(200, "today.csv"), "The hub decides: the listing ends")
