@@ -126,10 +126,11 @@ type unspecificTokens struct {
 	missing [1 << missingBits / 64]uint64
 }
 
-const missingBits = 19
+// missingBits keeps the filter at 8 KiB, so that it stays in the processor's cache.
+const missingBits = 16
 
 func missingBit(t *risk.Token) uint32 {
-	return (uint32(t[0])<<16 | uint32(t[1])<<8 | uint32(t[2])) & (1<<missingBits - 1)
+	return uint32(t[0])<<8 | uint32(t[1])
 }
 
 func (set *unspecificTokens) isValueMissing(a *risk.Asked) bool {

@@ -153,7 +153,8 @@ func (q *decodedRequest) readSubject(data []byte) error {
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
 	data = q.readShortTokens(data)
-	fields := fieldReader{messageName: "Subject", rest: data}
+	var fields fieldReader // a literal would be copied, which takes a hundredth of a check
+	fields.messageName, fields.rest = "Subject", data
 	for fields.next() {
 		switch fields.number {
 		case 1:
