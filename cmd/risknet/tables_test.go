@@ -37,6 +37,7 @@ var tableReaders = func() map[string]tableReader {
 	}, true, merchants}
 	return map[string]tableReader{
 		"risknet check": check, "risknet audit replay": check, "risknet decision report": check, "risknet inbox watch": watch, "risknet inbox tail": watch,
+		"risknet link list": watch,
 		"risknet list import": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			template := client.NewReport(0, time.Now())
 			return template.OpenRows(in, time.Time{}, o)
