@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// DayCounter counts payments on the first day of a rule set, and detects rules that stop too many
-// of them. Such rules are "blamed". It counts only known payers, who have paid before.
+// DayCounter counts payments on the first day of a rule set, and "blames" the rules that stop too
+// many of them. It counts only payments of known payers, who have paid before.
 //
 // A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
@@ -20,7 +20,7 @@ type DayCounter struct {
 	seenPayers       *Payers // payers with a stopped payment; each counts once
 	countedStops     []stop  // recent stops that count as evidence
 	passedAtLastStop uint64  // passedPayments at the last counted stop
-	excusedPayments  uint64  // stopped by blamed rules since then; treated as passed
+	excusedPayments  uint64  // left over from recount; added to the next stop as passed
 
 	blamed          []string
 	stoppedPayments uint64

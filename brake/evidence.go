@@ -80,8 +80,8 @@ func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
 	return growth
 }
 
-// maxGrowth returns the growth of the best bet over a sequence of payments, of which stopped were
-// stopped.
+// maxGrowth returns the growth of the best bet, given the number of stopped payments and the number
+// of all payments.
 func (b *bets) maxGrowth(stopped, payments uint64) float64 {
 	maxLog := math.Inf(-1)
 	for i := range b {

@@ -97,8 +97,8 @@ func (p *Payers) Has(key uint64) bool {
 // Places returns the number of slots in the table.
 func (p *Payers) Places() int { return len(p.fingerprints) }
 
-// Forget divides the table into the given number of equal parts and clears the part with index
-// part.
+// Forget clears one of several equal parts of the table. part is its index, and parts is their
+// number.
 func (p *Payers) Forget(part, parts int) {
 	buckets := len(p.fingerprints) / bucketSize
 	for i := buckets * part / parts * bucketSize; i < buckets*(part+1)/parts*bucketSize; i++ {

@@ -35,8 +35,9 @@ type monthCounter struct {
 	isComparable      bool // the same institutions reported in both months
 	tables            [tableCount]map[lineKey]*lineSums
 	launch            Launch
-	// withWallets and withoutWallets are the sets of institutions that reported a day of inbound
-	// payments with and without wallet names. They cover the report's month and the previous month.
+	// withWallets holds the institutions that reported a day with wallet names. withoutWallets
+	// holds the institutions that reported a day of inbound payments without any. Both cover the
+	// report's month and the previous month.
 	withWallets, withoutWallets map[string]bool
 }
 

@@ -117,9 +117,9 @@ func Report(month string, days []Day, unread []Remark, now time.Time) (*Month, e
 	return ReportSinceLaunch(month, nil, days, unread, now)
 }
 
-// ReportSinceLaunch is like [Report], but adds earlier to the totals since launch. earlier may be
-// nil. Days covered by earlier are not counted twice. If earlier extends past the month, it is
-// ignored, because it cannot be split.
+// ReportSinceLaunch is like [Report], but includes the earlier totals, which may be nil, in the
+// totals since launch. Days that the earlier totals cover are not counted twice. Earlier totals
+// that extend past the month are ignored, because they cannot be split.
 func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unread []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {

@@ -50,7 +50,7 @@ func (m *Month) addRemarks(d *Day) {
 	}
 }
 
-// findMissing records as missing each day of the month before today that an institution has not
+// findMissing fills in m.Missing with the past days of the month that an institution has not
 // closed.
 func (m *Month) findMissing(closedByInstitution map[string]map[string]bool, today string) {
 	for institution, days := range closedByInstitution {
@@ -63,8 +63,8 @@ func (m *Month) findMissing(closedByInstitution map[string]map[string]bool, toda
 	m.Missing, m.Late, m.Corrected = Join(m.Missing), Join(m.Late), Join(m.Corrected)
 }
 
-// Expect marks all past days of the month as missing for any of the given institutions that closed
-// none.
+// Expect takes the institutions that should have reported. If one of them has closed no day, all
+// past days of the month are marked as missing for that institution.
 func (m *Month) Expect(institutions []string, now time.Time) {
 	closedByInstitution := map[string]map[string]bool{}
 	for _, name := range institutions {

@@ -103,7 +103,7 @@ func (line *Line) shortDailyCount(l Language) string {
 }
 
 // numberCells returns the currency cell and the numeric cells of a line. The last two cells show
-// total.
+// the given total.
 func (line *Line) numberCells(total Total) []string {
 	changes := []string{"–", "–"}
 	if line.Change != nil {

@@ -156,8 +156,8 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNo
 	}
 }
 
-// compareWithAny concurrently compares the local ledger with the ledger identified by head, as
-// served by each other node. It returns the first successful result.
+// compareWithAny compares the local ledger with the ledger identified by head. It reads that ledger
+// from all other nodes concurrently, and returns the first successful result.
 func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*risk.PutNode) (*aheadError, error) {
 	type answer struct {
 		alarm *aheadError

@@ -45,8 +45,9 @@ func (c *checkpoints) saveCosigned(head *signedHead) error {
 	return nil
 }
 
-// savedLines returns the signature lines of other institutions from the saved file, if the file is
-// for the given checkpoint. It verifies each signature against the signer's registered key.
+// savedLines returns the signature lines of other institutions from the saved file, provided that
+// the file contains the given checkpoint. It verifies each signature against the signer's
+// registered key.
 func (c *checkpoints) savedLines(checkpoint ledger.Checkpoint) (map[risk.ID]cosignerLine, error) {
 	lines := map[risk.ID]cosignerLine{}
 	text, err := os.ReadFile(c.cosignedPath())

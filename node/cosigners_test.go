@@ -97,7 +97,7 @@ func TestSelectedCosignaturesCoverAllInstitutions(t *testing.T) {
 	}
 	selected := selectLines(lines, self)
 	if len(selected) != 1+maxServedCosigners || selected[self].line != "own" {
-		t.Errorf("%d lines are selected, with the own line %q", len(selected), selected[self].line)
+		t.Errorf("%d lines are selected, and this node's line is %q", len(selected), selected[self].line)
 	}
 	for i := range 10 {
 		if _, ok := selected[risk.ID{3, byte(i)}]; !ok {

@@ -41,8 +41,8 @@ type startPlan struct {
 }
 
 // decideStart decides how to start, given the incarnations recorded in the anchor (anchored) and in
-// the data directory (stored). Either is nil if its file does not exist. The function next
-// allocates a new incarnation number.
+// the data directory (stored). Either is nil if its file does not exist. decideStart calls next to
+// allocate a new incarnation number.
 func decideStart(anchored, stored *incarnation, hasData, anchorEmpty bool, next func(after uint64) uint64) (startPlan, error) {
 	switch {
 	case anchored == nil && stored == nil && !hasData:

@@ -91,7 +91,7 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0 }
 
 // gatherEvidence calls Witness at all addresses concurrently, and returns one response per node.
-// The result refused counts the peers that rejected the call because they do not know this node.
+// refused is the number of peers that rejected the call because they do not know this node.
 func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
 	ctx, cancel := context.WithTimeout(ctx, maxEvidenceTime)
 	defer cancel()

@@ -65,7 +65,7 @@ func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
 		Nodes:  func() ([]*risk.PutNode, error) { return n.store.Nodes() },
 		Dial:   func(record *risk.PutNode) (grpc.ClientConnInterface, error) { return n.peers.dial(addressOf(record)) },
-		MayUse: func(caller Identity, door string) error { return n.access.mayUse(caller, door) }}
+		MayUse: func(caller Identity, resource string) error { return n.access.mayUse(caller, resource) }}
 }
 
 // openFeatures opens all features. The state must be open.

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// A node periodically asks the leader for the commit index. Once the view that serves payment
-// checks reaches that index, the view contains everything committed before the request. The age of
-// the node's data is measured from the time of the request.
+// A node periodically asks the leader for the commit index. Payment checks read an in-memory view
+// of the state. Once the view reaches that index, it contains everything committed before the
+// request. The age of the node's data is measured from the time of the request.
 
 // commitMark records that, at the given time, nothing beyond index was committed.
 type commitMark struct {

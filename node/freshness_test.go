@@ -33,6 +33,6 @@ func TestFullQueueKeepsOldestAndNewestMarks(t *testing.T) {
 		t.Errorf("index 105: got time %d, want 5", at.Unix())
 	}
 	if at, _ := pending.reach(1 << 40); at.Unix() != 2*maxPendingMarks-1 || len(pending) != 0 {
-		t.Errorf("the newest mark is of second %d, and %d marks are left", at.Unix(), len(pending))
+		t.Errorf("got a newest mark at second %d, and %d marks left", at.Unix(), len(pending))
 	}
 }

@@ -108,9 +108,9 @@ func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (le
 	return leader
 }
 
-// isLeftOut reports whether the network was recovered without this node, judging by a leader that
-// is not in this node's raft configuration. It returns false if the alarm of ahead.go already
-// covers the situation.
+// isLeftOut reports whether the network was recovered without this node. It assumes so if leader is
+// not in this node's raft configuration. It returns false if the alarm of ahead.go already covers
+// the situation.
 func (r *replication) isLeftOut(leader string) bool {
 	servers := r.raft.Servers()
 	isServer := func(id string) bool {

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// growInterval is how often the table of subjects' usual amounts ("habits") is allowed to grow.
+	// growInterval is how often the table of habits is allowed to grow. A habit is a subject's
+	// usual range of amounts.
 	growInterval = time.Second
 	// compareInterval is how often the memory is compared with the needs of the active rules.
 	compareInterval = time.Minute

@@ -162,15 +162,15 @@ type reservingFile struct {
 	reserve uint64
 }
 
-func (f *reservingFile) Write(peerClient []byte) (int, error) {
+func (f *reservingFile) Write(data []byte) (int, error) {
 	free, err := system.FreeBytes(filepath.Dir(f.Name()))
 	if err != nil {
 		return 0, err
 	}
-	if free < f.reserve+uint64(len(peerClient)) {
+	if free < f.reserve+uint64(len(data)) {
 		return 0, fmt.Errorf("%s: %d bytes are free there, and disk.reserve is %d; free some first", filepath.Dir(f.Name()), free, f.reserve)
 	}
-	return f.File.Write(peerClient)
+	return f.File.Write(data)
 }
 
 func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials, w io.Writer) error {

@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// eventAlarmDuration is how long a one-off alarm stays raised, so that monitoring can pick it up.
+// eventAlarmDuration is how long an alarm about an event stays raised, so that monitoring can pick
+// it up.
 const eventAlarmDuration = time.Hour
 
-// alarmHistory records when each kind of alarm was last logged. It survives reopening the node
-// within a process, because the last alarm often explains why that was necessary.
+// alarmHistory records when each kind of alarm was last logged. It is kept when the process reopens
+// the node, because the last alarm often explains why the node was reopened.
 type alarmHistory struct {
 	now      func() time.Time
 	loggedAt []atomic.Int64 // Unix nanoseconds, indexed like kinds

@@ -16,8 +16,9 @@ var alarmDescription = prometheus.NewDesc("risknet_alarm",
 	"1 while an alarm of docs/operations.md exists, and for an hour after an alarm about an event. The label is the kind of alarm; other stands for all kinds without a label, which are in the node's log.",
 	[]string{"alarm"}, nil)
 
-// NewMetric returns a Metric. One-off alarms are taken from log, which must come from
-// [RecordAlarms]. conditions must return the texts of the lasting alarms that currently apply.
+// NewMetric returns a Metric. Alarms about events are taken from log, which must come from
+// [RecordAlarms]. conditions must return the texts of the alarms about lasting conditions that
+// currently apply.
 func NewMetric(log *slog.Logger, conditions func() []string) *Metric {
 	return &Metric{history: historyOf(log), conditions: conditions}
 }

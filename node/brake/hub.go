@@ -30,15 +30,15 @@ const (
 // errorLogger suppresses consecutive repeats of the same error.
 type errorLogger struct{ lastText string }
 
-func (f *errorLogger) logOnce(log *slog.Logger, message string, err error) {
+func (l *errorLogger) logOnce(log *slog.Logger, message string, err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != f.lastText {
+	if text != "" && text != l.lastText {
 		log.Warn(message, "error", err)
 	}
-	f.lastText = text
+	l.lastText = text
 }
 
 // reportToHub sends queued reports to the hub, the institution that publishes the rules, until ctx

@@ -29,9 +29,9 @@ const (
 	// rule set becomes active, because the brake depends on the payers known at that moment.
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
-	// forgetCycleDays is how long it takes to clear the whole table, at one slice per day. A
-	// cleared payer is added again by the next payment. The cycle is shorter than the retention
-	// time, because payers seen on a rule set's first day enter the table a day late.
+	// forgetCycleDays is how long it takes to clear the whole table, at one part per day. A cleared
+	// payer is added again by the next payment. The cycle is shorter than the retention time,
+	// because payers seen on a rule set's first day enter the table a day late.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -139,7 +139,7 @@ func (p *payers) startRuleSet(hash risk.Hash, firstDay bool) {
 	}
 }
 
-// endDay is called once the first day of the rule set is over.
+// endDay makes the payers of the rule set's first day known. It is called after that day has ended.
 func (p *payers) endDay() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +154,7 @@ func (p *payers) mergeFirstDay() {
 	}
 }
 
-// forget clears one slice of the table for each day that has passed.
+// forget clears one part of the table for each day that has passed.
 func (p *payers) forget(now time.Time) {
 	today := now.UnixMilli() / dayMillis
 	for p.forgottenUntil = max(p.forgottenUntil, today-forgetCycleDays); p.forgottenUntil < today; p.forgottenUntil++ {

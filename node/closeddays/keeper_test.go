@@ -33,8 +33,8 @@ func callerContext(t *testing.T, institution, role string) context.Context {
 	return context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: institution, Role: role})
 }
 
-// testConn is an in-memory connection to a Keeper. Calls appear to come from a node of the
-// institution from.
+// testConn is an in-memory connection to a Keeper. The from field is the institution of the calling
+// node.
 type testConn struct {
 	grpc.ClientConnInterface
 	from string

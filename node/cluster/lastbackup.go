@@ -49,16 +49,16 @@ type backupInfo struct {
 const maxSentBackups = 8
 
 func loadBackupTracker(e *env.Env) *backupTracker {
-	l := &backupTracker{Env: e}
+	tracker := &backupTracker{Env: e}
 	data, err := os.ReadFile(filepath.Join(e.Config.Data, lastBackupFile))
 	if err == nil {
-		err = json.Unmarshal(data, &l.history)
+		err = json.Unmarshal(data, &tracker.history)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		e.Log.Warn("this node does not know when its last backup was made; make a new one: risknet node backup", "error", err)
-		l.history = backupHistory{}
+		tracker.history = backupHistory{}
 	}
-	return l
+	return tracker
 }
 
 // BackupVerifiedAt returns when the last verified backup was made, in Unix seconds. Zero means that there
@@ -70,29 +70,29 @@ func (s *Service) BackupVerifiedAt() float64 {
 }
 
 // recordSent records a backup as awaiting confirmation.
-func (l *backupTracker) recordSent(madeAtMs int64, info *store.ArchiveInfo) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.history.Sent = append(l.history.Sent, backupInfo{MadeAtMs: madeAtMs, Size: info.Size, Root: info.Root.String()})
-	l.history.Sent = l.history.Sent[max(0, len(l.history.Sent)-maxSentBackups):]
-	if err := l.save(); err != nil {
-		l.Log.Warn("if this node is restarted before the backup is verified, its time will not be known", "error", err)
+func (tracker *backupTracker) recordSent(madeAtMs int64, info *store.ArchiveInfo) {
+	tracker.mu.Lock()
+	defer tracker.mu.Unlock()
+	tracker.history.Sent = append(tracker.history.Sent, backupInfo{MadeAtMs: madeAtMs, Size: info.Size, Root: info.Root.String()})
+	tracker.history.Sent = tracker.history.Sent[max(0, len(tracker.history.Sent)-maxSentBackups):]
+	if err := tracker.save(); err != nil {
+		tracker.Log.Warn("if this node is restarted before the backup is verified, its time will not be known", "error", err)
 	}
 }
 
 // confirm marks the backup with the given ledger size and root hash as verified.
-func (l *backupTracker) confirm(size uint64, root string) (backupInfo, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for i, sent := range slices.Backward(l.history.Sent) {
+func (tracker *backupTracker) confirm(size uint64, root string) (backupInfo, error) {
+	tracker.mu.Lock()
+	defer tracker.mu.Unlock()
+	for i, sent := range slices.Backward(tracker.history.Sent) {
 		if sent.Size != size || sent.Root != root {
 			continue
 		}
-		l.history.Sent = slices.Delete(l.history.Sent, i, i+1)
-		if sent.MadeAtMs > l.history.Verified.MadeAtMs {
-			l.history.Verified = sent
+		tracker.history.Sent = slices.Delete(tracker.history.Sent, i, i+1)
+		if sent.MadeAtMs > tracker.history.Verified.MadeAtMs {
+			tracker.history.Verified = sent
 		}
-		if err := l.save(); err != nil {
+		if err := tracker.save(); err != nil {
 			return sent, env.InternalError(err)
 		}
 		return sent, nil
@@ -100,12 +100,12 @@ func (l *backupTracker) confirm(size uint64, root string) (backupInfo, error) {
 	return backupInfo{}, status.Errorf(codes.FailedPrecondition, "root: this node has recorded no backup of ledger size %d with this root; make a new one: risknet node backup", size)
 }
 
-func (l *backupTracker) save() error {
-	data, err := json.Marshal(l.history)
+func (tracker *backupTracker) save() error {
+	data, err := json.Marshal(tracker.history)
 	if err != nil {
 		return err
 	}
-	return env.WriteFile(filepath.Join(l.Config.Data, lastBackupFile), append(data, '\n'))
+	return env.WriteFile(filepath.Join(tracker.Config.Data, lastBackupFile), append(data, '\n'))
 }
 
 // ConfirmBackup records that the client has saved and verified a backup.

@@ -39,7 +39,7 @@ func (e *orphanedExceptions) alarm() error {
 	return fmt.Errorf("own exceptions have no effect any more: %d, because their token key is closed; risknet override list marks them; put them again, then run risknet override remove --closed", n)
 }
 
-// refresh calls update and logs its error, unless the error is a repeat.
+// refresh calls update. It logs an error only if it differs from the last error logged.
 func (e *orphanedExceptions) refresh(k *Keeper) {
 	epochs, err := k.state.Epochs()
 	if err == nil && len(epochs.Live) > 0 {
@@ -55,8 +55,8 @@ func (e *orphanedExceptions) refresh(k *Keeper) {
 // since the last call.
 func (e *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	openEpochs := make([]risk.Epoch, len(epochs.Live))
-	for i, e := range epochs.Live {
-		openEpochs[i] = e.Epoch
+	for i, epoch := range epochs.Live {
+		openEpochs[i] = epoch.Epoch
 	}
 	oldest, now := slices.Min(openEpochs), k.Now().UnixMilli()
 	if e.countedSet == k.currentSet() && e.oldestEpoch == oldest && now < e.nextExpiry {

@@ -49,8 +49,9 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 	return nil
 }
 
-// put atomically adds a list of exceptions. An exception is either manual or accompanies a listing,
-// for example from an import. The latter kind never replaces a manual exception that is in force.
+// put atomically adds a list of exceptions. An exception is either created manually or accompanies
+// a listing, for example in an import. An accompanying exception never replaces a manual exception
+// that is in force.
 func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
@@ -124,7 +125,7 @@ func tokenKey(kind risk.Kind, t *apiv1.AskedListing) check.Key {
 
 // changeEach calls edit for each override and applies the result atomically. edit appends to the
 // changeList and reports whether it changed anything. The response counts the overrides for which
-// it did.
+// edit returned true.
 func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(*check.Exceptions, int64, *apiv1.Override, check.Exception, *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
 	response := &apiv1.OverrideBatchResponse{}
 	_, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {

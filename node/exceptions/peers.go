@@ -107,7 +107,8 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 }
 
 // sendDiffering sends the exceptions that satisfy isWanted and whose bucket checksum differs from
-// req's. The last part is returned instead of sent, and is empty if no checksum differs.
+// the checksum in req. The last part is returned instead of sent, and is empty if no checksum
+// differs.
 func (s *sharedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())

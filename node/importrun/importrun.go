@@ -95,8 +95,8 @@ func NewRun(index uint64, r *Reports) Run {
 // Add extends the import with the reporter's next command if the command belongs to it, and reports
 // whether it did.
 //
-// A command that only lifts listings is treated as a manual correction, not as part of the import,
-// if it lifts a listing as a mistake or lifts a listing that this import created.
+// A command that only lifts listings can also belong to the import. But it counts as a manual
+// correction if it lifts a listing as a mistake, or lifts a listing created since the import began.
 func (run *Run) Add(index uint64, r *Reports) bool {
 	switch {
 	case len(r.ReportedListings) > 0:

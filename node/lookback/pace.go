@@ -12,15 +12,15 @@ import (
 
 // When a listing changes, the journal of past checks is searched for its token, the hash of the
 // listed identifier. A bulk import changes so many listings that this search would starve the
-// goroutine that applies the import. The node would fall behind and eventually answer every check
-// as stale.
+// goroutine that applies the import. The node would fall behind and eventually mark every answer as
+// stale.
 //
 // So during an import, the search pauses between steps. Small changes are treated as urgent and
 // searched for before each step, so that they do not wait for the import.
 
 const (
-	// maxUrgentChanges is the most tokens that a transaction can change without counting as an
-	// import.
+	// maxUrgentChanges is the maximum number of tokens that a transaction can change without
+	// counting as an import.
 	maxUrgentChanges = 64
 	// maxUrgentTokens caps the urgent set. Any excess waits for the regular search.
 	maxUrgentTokens = 4096

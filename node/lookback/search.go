@@ -25,7 +25,7 @@ type backlog struct {
 	ledgerSize uint64        // after the last change in the backlog
 	wake       chan struct{} // capacity 1; wakes searchChanges
 
-	urgent       map[store.Key]struct{} // tokens of single reports; see pace.go
+	urgent       map[store.Key]struct{} // tokens of small transactions; see pace.go
 	lastImportAt time.Time              // time of the last import transaction
 }
 
@@ -138,7 +138,7 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 }
 
 // search examines the notes that contain the given tokens, or all notes, and then advances the
-// journal's cursor to the ledger size given. If we crash midway, the cursor lags and the next start
+// journal's cursor to the given ledger size. If we crash midway, the cursor lags and the next start
 // examines all notes. Existing alerts are not repeated.
 func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examineAll bool, size uint64, examine store.Examine) error {
 	if examineAll {
@@ -203,9 +203,8 @@ func (e *examiner) buildQuery(note *store.Note) {
 // the note was written.
 //
 // There is no alert if a listing became milder. There is none for an expired listing either,
-// because the original answer included the expiry date. If a listing's advice merely rose back to
-// the advice of the original answer, there is an alert only if its risk level became more severe
-// too.
+// because the original answer included the expiry date. Stricter advice counts only if it is also
+// stricter than the original answer. A more severe risk level always counts.
 func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {

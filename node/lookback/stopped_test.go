@@ -60,9 +60,9 @@ func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, v
 	return node.archive.Advised(ctx, "member", from, to, visit)
 }
 
-func (node *rulesNode) HaveLaterAnswers(_ context.Context, ruleSpecs []*apiv1.Decision) []bool {
-	isLater := make([]bool, len(ruleSpecs))
-	for i, decision := range ruleSpecs {
+func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
+	isLater := make([]bool, len(payments))
+	for i, decision := range payments {
 		isLater[i] = decision.Payment.TransactionId == node.answeredLater
 	}
 	return isLater

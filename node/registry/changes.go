@@ -187,9 +187,9 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	return reader.describeListings(command, ids, statuses, listings)
 }
 
-// describeListings returns the details of changed listings. It skips other reporters' listings,
-// which appear if the reporter is the hub and lifted them. If req.OneSource is set, it also skips
-// listings from other sources.
+// describeListings returns the details of changed listings. It skips listings of other reporters,
+// which appear when the hub lifts them. If req.OneSource is set, it also skips listings from other
+// sources.
 func (reader *changeReader) describeListings(command *risk.Command, ids []risk.ListingID, statuses []risk.Status, listings []*risk.Listing) (changes []*apiv1.ListingChange, err error) {
 	isFirstCommand := reader.sources == nil
 	for i, listing := range listings {

@@ -32,8 +32,8 @@ func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes [
 }
 
 // readExtension is like repeatedListings for a command that extends listings. It returns nil if
-// there are no such listings. The command does not record its source, so that is read from the
-// first listing.
+// there are no such listings. The command does not record its source, so the source is read from
+// the first listing.
 func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend *risk.Extend) (*apiv1.ListChangesResponse, error) {
 	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(extend, leaf.Outcomes))}
 	if len(msg.Changes) == 0 {

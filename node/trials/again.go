@@ -30,7 +30,7 @@ type Rechecker struct {
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
 	exceptions        *check.Exceptions
-	newestExceptionAt int64 // newest exception that can stop an IP range or domain
+	newestExceptionAt int64 // last change to a stopping exception for an IP range or domain
 }
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
@@ -92,8 +92,8 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	return slices.ContainsFunc(affected, func(b *rules.RulesWithMissingFacts) bool { return b.MayHaveStopped(r.query.Facts()) })
 }
 
-// mayHaveNewException reports whether the institution has since added an exception for an IP range
-// or domain that the stored tokens cannot be matched against.
+// mayHaveNewException reports whether an exception added after the answer might cover the payment.
+// The stored tokens may be insufficient to match an exception for an IP range or a domain.
 func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 	if set := r.checker.Load().Exceptions(); set != r.exceptions {
 		r.exceptions, r.newestExceptionAt = set, 0

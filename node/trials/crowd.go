@@ -23,8 +23,8 @@ import (
 // derived from the payments and a secret, so repeating a question returns the same result.
 //
 // Third, averaging hundreds of similar questions could still reveal a count. So only the largest
-// rows are reported, a member answers at most [MostAnswers] questions a day, and its staff can
-// review every question.
+// rows are reported, a node answers at most [MostAnswers] questions a day, and the institution's
+// staff can review every question.
 const (
 	// Counts with fewer payments or payees than this are reported as "few".
 	minPayments = 20

@@ -75,7 +75,8 @@ func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
 }
 
 // countPayment counts the payment of a decision, unless it was counted before. It returns the
-// payment's entry, creating the entry if needsEntry is set. Otherwise entry may be nil.
+// payment's entry. If there is no entry yet, it creates one if needsEntry is set, and otherwise
+// returns nil.
 func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entry *payment, isFirst bool) {
 	key := p.paymentKey(decision)
 	index, ok := p.positions[key]

@@ -177,10 +177,10 @@ const (
 )
 
 // isFresh reports whether the job is still running or has a usable cached result.
-func (c *refusalJob) isFresh() bool {
+func (job *refusalJob) isFresh() bool {
 	select {
-	case <-c.done:
-		return c.err == nil && c.duration > minCachedDuration && time.Since(c.finishedAt) < cacheFactor*c.duration
+	case <-job.done:
+		return job.err == nil && job.duration > minCachedDuration && time.Since(job.finishedAt) < cacheFactor*job.duration
 	default:
 		return true
 	}

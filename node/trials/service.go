@@ -145,14 +145,14 @@ type pacer struct {
 	steps     int
 }
 
-func (req *pacer) step() error {
-	if req.steps++; req.steps%64 != 0 || time.Since(req.workStart) < trialWork {
+func (p *pacer) step() error {
+	if p.steps++; p.steps%64 != 0 || time.Since(p.workStart) < trialWork {
 		return nil
 	}
-	if !env.Pause(req.ctx, trialRest) {
-		return req.ctx.Err()
+	if !env.Pause(p.ctx, trialRest) {
+		return p.ctx.Err()
 	}
-	req.workStart = time.Now()
+	p.workStart = time.Now()
 	return nil
 }
 
@@ -198,7 +198,7 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Asker, req *apiv1.
 
 func exampleLimit(req *apiv1.TryRulesRequest) int { return int(min(req.Examples, maxExamples)) }
 
-// candidate is the subject of a trial. Exactly one field is set.
+// candidate is the rule set or the policy being tried. Exactly one field is set.
 type candidate struct {
 	program *rules.Program
 	policy  *risk.Policy
@@ -444,7 +444,7 @@ func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.
 	return result, err
 }
 
-// unreachableReason is reported for a member whose nodes all refuse connections.
+// unreachableReason is reported for a node or a member that cannot be reached.
 const unreachableReason = "cannot be reached"
 
 // missingReason returns a short, user-facing explanation of why a node returned no result.

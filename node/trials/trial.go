@@ -135,13 +135,15 @@ func (t *Trial) See(decision *apiv1.Decision) error {
 	return nil
 }
 
-// maxExampleCandidates limits the pool from which examples are chosen to the newest payments.
+// maxExampleCandidates is the number of payments from which examples are chosen. They are the
+// newest payments.
 const maxExampleCandidates = 1_000
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling See.
 func (t *Trial) Full() bool { return t.isFull() }
 
-// recordUntestable counts a payment for the rules that lack the counters to be evaluated on it.
+// recordUntestable counts a payment if some rules of the candidate set need counters that were not
+// recorded with it.
 func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
 	version := d.Answer.GetRulesVersion()
 	untestable := t.untestable[version]

@@ -32,7 +32,7 @@ type ledgerChanges struct {
 }
 
 // readChanges scans the leaves [from, to), but only the newest maxLeaves. For each listing that is
-// a key of imports, it stores the import that created the listing.
+// a key of imports, it stores the import that last reported the listing.
 func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Run) (*ledgerChanges, error) {
 	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Run{}}
 	for index := max(from, to-min(to, maxLeaves)); index < to; index++ {

@@ -16,7 +16,7 @@ import (
 // answers are shown to users. They say nothing about lists and rules, so they are ignored when
 // looking for an unusual share of stopped payments.
 //
-// Nodes of the previous release neither write nor read the second half.
+// Nodes of an older release neither write nor read the second half.
 type answerCounts [2 * firstUncertain]uint64
 
 const firstUncertain = risk.Deny + 1

@@ -32,8 +32,8 @@ func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHo
 			risk.DelaySettlement: h.DelaySettlement, risk.HoldFunds: h.HoldFunds, risk.Deny: h.Deny}
 	}
 	var records []shared.Record
-	for day, dayHours := range days {
-		records = append(records, encodeRecord(institution+"/"+demoNode+"/"+strconv.FormatInt(day, 10), dayHours, day, yearSeconds))
+	for day, hours := range days {
+		records = append(records, encodeRecord(institution+"/"+demoNode+"/"+strconv.FormatInt(day, 10), hours, day, yearSeconds))
 	}
 	return errors.Join(year.Put(records...), store.Close())
 }

@@ -72,15 +72,15 @@ type Keeper struct {
 // errorLogger suppresses consecutive repeats of the same error.
 type errorLogger struct{ lastText string }
 
-func (f *errorLogger) logOnce(log *slog.Logger, message string, err error) {
+func (l *errorLogger) logOnce(log *slog.Logger, message string, err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != f.lastText {
+	if text != "" && text != l.lastText {
 		log.Warn(message, "error", err)
 	}
-	f.lastText = text
+	l.lastText = text
 }
 
 const (

@@ -69,8 +69,8 @@ func (k *Keeper) updateYear(now int64) error {
 	}
 	var changed []shared.Record
 	for id, day := range days {
-		_, hourStart, _ := cutTime(id)
-		changed = append(changed, encodeRecord(id, day, hourStart, yearSeconds))
+		_, dayStart, _ := cutTime(id)
+		changed = append(changed, encodeRecord(id, day, dayStart, yearSeconds))
 	}
 	if err := k.year.Put(changed...); err != nil {
 		return err
@@ -88,13 +88,13 @@ func parseHour(id string) (institution, node string, hourStart int64, ok bool) {
 }
 
 // cutTime splits the trailing timestamp off a record ID.
-func cutTime(id string) (before string, hourStart int64, ok bool) {
+func cutTime(id string) (before string, unixSeconds int64, ok bool) {
 	i := strings.LastIndexByte(id, '/')
 	if i < 0 {
 		return id, 0, false
 	}
-	hourStart, err := strconv.ParseInt(id[i+1:], 10, 64)
-	return id[:i], hourStart, err == nil
+	unixSeconds, err := strconv.ParseInt(id[i+1:], 10, 64)
+	return id[:i], unixSeconds, err == nil
 }
 
 type nodeHour struct {

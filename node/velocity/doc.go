@@ -3,16 +3,16 @@
 //
 // Counters are kept per subject, such as a payer or payee. Checks only mark the subjects that they
 // change, and never wait for the disk. At least every 30 seconds, the changed subjects are written
-// out. Each record holds all data of one subject and usually takes only a few bytes.
+// out. Each record holds all data of one subject, in a compact encoding.
 //
 // A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
 // all pages every 30 seconds, a crash could leave a subject half written, and a full disk would
 // kill the process.
 //
-// Each process starts a new append-only file. Along with the changes, each save also writes a slice
-// of the unchanged subjects. Once the newest file contains all subjects, the older files are
-// removed. The files therefore take a few times the size of one full copy, and an idle node writes
-// nothing. A new file is started at least once a month, so that subjects which expired from memory
+// Each process starts a new append-only file. Along with the changes, each save also writes some of
+// the unchanged subjects. Once the newest file contains all subjects, the older files are removed.
+// The files therefore take a few times the size of one full copy, and an idle node writes nothing.
+// A new file is started at least once a month, so that subjects which expired from memory
 // ([check.IdleMillis]) also disappear from disk.
 //
 // A subject is identified by 8 bytes of its token, a keyed hash of its identifier. The identifier

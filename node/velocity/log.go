@@ -137,7 +137,7 @@ func pauseAfter(written int64) time.Duration {
 	return max(minSavePause, time.Duration(min(written, largeSaveBytes))*maxSavePause/largeSaveBytes)
 }
 
-// Save writes all changed counters and a slice of the unchanged counters, and returns the number of
+// Save writes all changed counters and some of the unchanged counters, and returns the number of
 // bytes written. If the write fails, Save logs one alarm and the next save writes everything.
 func (l *Log) Save() int64 { return l.save(true) }
 
@@ -179,8 +179,8 @@ func (l *Log) save(continuePass bool) int64 {
 	return written
 }
 
-// write appends all changes. If continuePass is set, it also appends the next slice of unchanged
-// groups, or all remaining groups if writeAll is set.
+// write appends all changes. If continuePass is set, it also appends the next few unchanged groups,
+// or all remaining groups if writeAll is set.
 func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err error) {
 	groups := l.dynamics.Groups()
 	if written, err = l.appendChanges(0, groups, now); err != nil {

@@ -101,7 +101,7 @@ func TestCrashLosesOnlyUnsavedPayments(t *testing.T) {
 		node.now = node.now.Add(time.Second)
 		node.restart()
 		if count, _ := node.checkPayment(1, 9); count != int64(9+restart) {
-			t.Fatalf("after restart %d the payer has %d payments before his tenth, want %d", restart, count, 9+restart)
+			t.Fatalf("after restart %d the payer has %d payments before the tenth, want %d", restart, count, 9+restart)
 		}
 		node.checkPayment(1, 100+restart)
 		node.log.Save()
