@@ -79,7 +79,7 @@ func (d *Day) Valid() error {
 // and channels.
 func validateFigures(figures []Figure, limit int64) error {
 	if len(figures) > maxFigures {
-		return fmt.Errorf("figures: there are %d; at most %d are possible", len(figures), maxFigures)
+		return fmt.Errorf("figures: there are %d; at most %d are allowed", len(figures), maxFigures)
 	}
 	for i := range figures {
 		f := &figures[i]
@@ -183,7 +183,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 		return nil
 	}
 	if amount > maxSum || figure != nil && figure.Amount > maxSum-amount {
-		return errors.New("amount: the sum of the day is too large; see whether the amounts are in the right unit")
+		return errors.New("amount: the sum of the day is too large; check that the amounts are in the right unit")
 	}
 	if figure == nil {
 		figure = b.newFigure(date, words)

@@ -103,7 +103,7 @@ func (m *Month) WalletTable(l Language) *Table {
 	table := newChapterTable(l, "Foreign wallets by name", "Foreign wallet", "Country or region")
 	table.Note = l.format("These payments are also in the table of rails.", "本表各项已包含在清算渠道各项之中。")
 	if m.walletsPartlyNamed {
-		table.Note += l.format(" Single wallets have no change, because an institution has named wallets on only some days of the two months.",
+		table.Note += l.format(" No change is shown for individual wallets, because an institution reported wallet names on only some days of the two months.",
 			"本月和上月有机构仅在部分日期报送了钱包名称，各钱包不计算环比。")
 	}
 	for i := range lines {
@@ -199,7 +199,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 	s.Overview = l.format("In %s, the number of payments in yuan was %s, and their amount %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
 		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
-		s.Overview += l.format(" Some days are not closed or cannot be read, so they are in no figure; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
+		s.Overview += l.format(" Some days are not closed or cannot be read, so they are not included; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
 	}
 	for _, rail := range Rails {
 		if line := findLine(m.Rails, rail, "CNY"); line != nil && line.Count > 0 {

@@ -71,7 +71,7 @@ func (m *Month) launchNote(l Language) string {
 	if launch.EarlierUntil == "" {
 		text := l.format("Totals since launch begin with the first closed day, %s.", "上线以来累计数自首个报送日 %s 起计算，不含此前的交易。", launch.From)
 		if launch.EarlierUnread {
-			text += l.format(" The hub's earlier totals cannot be read, or are not as in the ledger, so they are left out.", "清算机构录入的期初累计数无法读取或与账本不一致，未计入。")
+			text += l.format(" The hub's earlier totals cannot be read or do not match the ledger, so they are left out.", "清算机构录入的期初累计数无法读取或与账本不一致，未计入。")
 		}
 		return text
 	}

@@ -133,7 +133,7 @@ func (w *Words) Fill(walletCountry, merchantCountry string) error {
 		w.Wallet = ""
 	}
 	if w.Country == "CN" {
-		return fmt.Errorf("scene: is %s, and the country of the foreign side is CN; correct one of them", w.Scene)
+		return fmt.Errorf("scene: is %s, but the foreign country is CN; correct one of them", w.Scene)
 	}
 	if w.Rail == "" {
 		w.Rail = w.impliedRail()
