@@ -176,7 +176,7 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 		return env.InternalError(err)
 	}
 	if len(report.Rules) > len(parsed.Rules) { // bounds the size of the stored report
-		return status.Errorf(codes.InvalidArgument, "rules: rule set %d has %d rules, and not %d; name each once", report.RulesVersion, len(parsed.Rules), len(report.Rules))
+		return status.Errorf(codes.InvalidArgument, "rules: rule set %d has %d rules, not %d; list each rule once", report.RulesVersion, len(parsed.Rules), len(report.Rules))
 	}
 	for _, id := range report.Rules {
 		if !slices.ContainsFunc(parsed.Rules, func(r *rules.Rule) bool { return r.ID == id }) {

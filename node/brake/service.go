@@ -50,7 +50,7 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 	case watched.version == 0:
 		return nil, status.Error(codes.FailedPrecondition, "rules_version: no rule set is active")
 	case req.RulesVersion != watched.version:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, and not %d; look at the active set, and try again", watched.version, req.RulesVersion)
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, not %d; check the active set and try again", watched.version, req.RulesVersion)
 	case watched.formerVersion == 0:
 		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to switch", watched.version)
 	}
@@ -81,6 +81,6 @@ func (k *Keeper) Alarm() error {
 
 func newAlarm(record *apiv1.BrakeRecord, formerVersion uint32) error {
 	last := record.Rules[len(record.Rules)-1]
-	return fmt.Errorf("rule set %d has stopped too many good payments here. Since %s these rules run as in rule set %d: %s. See risknet rules brake",
+	return fmt.Errorf("rule set %d has stopped too many good payments here. Since %s these rules have been reverted to rule set %d: %s. See risknet rules brake",
 		record.RulesVersion, time.UnixMilli(last.BrakedAtMs).UTC().Format(time.RFC3339), formerVersion, strings.Join(ruleIDs(record), ", "))
 }
