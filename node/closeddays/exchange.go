@@ -75,7 +75,7 @@ func (k *Keeper) exchangeAll(ctx context.Context) error {
 		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member's node, or an older release
 			exchange.nextAt = now.Add(exchangeInterval)
 		default:
-			k.Log.Debug("closed days wait for a node", "node", peer.Name, "error", err)
+			k.Log.Debug("cannot exchange closed days with a node yet", "node", peer.Name, "error", err)
 		}
 	}
 	return nil

@@ -101,7 +101,7 @@ func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 		err = day.UnmarshalVT(data)
 	}
 	if err == nil && (day.Date != file.date || folderName(day.Institution) != file.folder) {
-		err = errors.New("it is of another day or institution")
+		err = errors.New("it belongs to another day or institution")
 	}
 	if err != nil {
 		f.Log.Warn("a closed day cannot be read", "file", file.folder+"/"+file.name, "error", err)

@@ -105,7 +105,7 @@ func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {
 	date, err := time.Parse(time.DateOnly, day.Date)
 	switch {
 	case err != nil:
-		return status.Errorf(codes.InvalidArgument, "days[%d].date: %q is not like 2026-12-03", i, day.Date)
+		return status.Errorf(codes.InvalidArgument, "days[%d].date: %q is not a date such as 2026-12-03", i, day.Date)
 	case day.Version == 0 || day.Version > maxDayVersion:
 		return status.Errorf(codes.InvalidArgument, "days[%d].version: must be from 1 to %d", i, maxDayVersion)
 	case day.ClosedAtMs <= 0 || day.ClosedAtMs > k.Now().UnixMilli()+risk.MaxAheadMillis:
@@ -146,7 +146,7 @@ func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRe
 func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*apiv1.ListDaysResponse, error) {
 	from, err := time.Parse(time.DateOnly, req.From)
 	if err != nil {
-		return nil, status.Errorf(codes.InvalidArgument, "from: %q is not like 2026-12-03", req.From)
+		return nil, status.Errorf(codes.InvalidArgument, "from: %q is not a date such as 2026-12-03", req.From)
 	}
 	to, err := time.Parse(time.DateOnly, req.To)
 	if err != nil || to.Before(from) || to.Sub(from) > maxDaySpan*24*time.Hour {
@@ -158,7 +158,7 @@ func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*api
 		institution = ""
 	}
 	if caller.Role == identity.RoleAuditor && !k.IsHubNode() && caller.Institution != k.Institution() {
-		return nil, status.Error(codes.FailedPrecondition, "this node has only the days of its own institution; name a node of the hub as endpoint in the profile")
+		return nil, status.Error(codes.FailedPrecondition, "this node has only the days of its own institution; set the profile's endpoint to a node of the hub")
 	}
 	files, err := k.days.latestVersions(req.From, req.To, institution)
 	if err != nil {
