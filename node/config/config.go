@@ -252,7 +252,7 @@ const envPrefix = "RISKNET_NODE_"
 func Load(path string) (Config, error) {
 	data, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
-		return Default(), fmt.Errorf("config: %s: %w; name a YAML file that can be read", path, err)
+		return Default(), fmt.Errorf("config: %s: %w; specify a readable YAML file", path, err)
 	}
 	cfg, err := parse(path, data, os.Environ())
 	if err != nil {

@@ -81,7 +81,7 @@ func (r *ResponseCodes) validate() error {
 		}
 	}
 	if r.Deny == r.Allow || r.Deny == r.Observe {
-		return fmt.Errorf("response_codes.deny: %q is the code for allowed payments too, so that a denied one would go on; give another, such as \"59\"", r.Deny)
+		return fmt.Errorf("response_codes.deny: %q is the code for allowed payments too, so a denied payment would proceed; give another code, such as \"59\"", r.Deny)
 	}
 	return nil
 }

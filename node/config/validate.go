@@ -60,7 +60,7 @@ func (c *Config) validateIdentity() error {
 	for _, file := range []struct{ key, path string }{{"token_keys", c.TokenKeys}, {"log_key", c.LogKey},
 		{"tls.ca", c.TLS.CA}, {"tls.certificate", c.TLS.Certificate}, {"tls.key", c.TLS.Key}} {
 		if file.path == "" {
-			return fmt.Errorf("%s: is empty; name the file", file.key)
+			return fmt.Errorf("%s: is empty; give the path of the file", file.key)
 		}
 	}
 	return nil
@@ -82,7 +82,7 @@ func (c *Config) validateListen() error {
 		return fmt.Errorf("redis.plain: %s is not a loopback address; use one such as 127.0.0.1, or leave plain out to use TLS", host)
 	}
 	if host, ok := isLoopback(c.Listen.Probe); !ok {
-		return fmt.Errorf("listen.probe: %q is not a loopback address, and probes need no certificate; name one such as 127.0.0.1, or ask listen.http with a certificate", host)
+		return fmt.Errorf("listen.probe: %q is not a loopback address, and probes need no certificate; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (r *Raft) validate() error {
 	case r.Lease > r.Heartbeat:
 		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat, %s; give half of that or less", r.Lease, r.Heartbeat)
 	case r.Election < r.Heartbeat:
-		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat, %s; give as much or more", r.Election, r.Heartbeat)
+		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat, %s; make it at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
 		return fmt.Errorf("raft.trailing_bytes: %d is more than a disk holds; give %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
 	}
@@ -226,7 +226,7 @@ func (c *Config) validateOtherSettings() error {
 func (c *Config) makeDirectories() error {
 	for _, dir := range []struct{ key, path string }{{"data", c.Data}, {"anchor", c.Anchor}} {
 		if err := os.MkdirAll(dir.path, 0o700); err != nil {
-			return fmt.Errorf("config: %s: %w; name a directory that this user may write", dir.key, err)
+			return fmt.Errorf("config: %s: %w; choose a directory that this user can write to", dir.key, err)
 		}
 	}
 	return nil
@@ -252,7 +252,7 @@ func (l *Limits) validate() error {
 		}
 	}
 	if l.Message < minMessageBytes {
-		return fmt.Errorf("limits.message: %d bytes do not hold the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
+		return fmt.Errorf("limits.message: %d bytes are too few for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
 	}
 	if l.Message > math.MaxInt32 {
 		return fmt.Errorf("limits.message: %d bytes are more than gRPC can take; use %d or less", l.Message, math.MaxInt32)

@@ -78,7 +78,7 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 		"too many streams":                            {extraText: "limits: {streams: 4294967297}", wantErr: "limits.streams: "},
 		"a message beyond gRPC":                       {extraText: "limits: {message: 4294967296}", wantErr: "limits.message: "},
 		"an address that is a boolean":                {extraText: "listen: {redis: true}", wantErr: "listen.redis: true means yes or no here"},
-		"a probe address that is no loopback address": {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; name one such as 127.0.0.1`},
+		"a probe address that is no loopback address": {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, and probes need no certificate; use an address such as 127.0.0.1`},
 		"a probe address without a host":              {env: "LISTEN_PROBE=:7005", wantErr: `listen.probe: "" is not a loopback address`},
 		"a probe address without a port":              {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
 		"a list instead of text":                      {extraText: "founding: [a, b]", wantErr: "founding: is a list"},

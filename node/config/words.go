@@ -34,7 +34,7 @@ func (c *Words) validate() error {
 	} {
 		for _, word := range setting.words {
 			if !setting.isValid(word) {
-				return fmt.Errorf("words.%s: %q is not %s; write each as your payments have it", setting.key, word, setting.description)
+				return fmt.Errorf("words.%s: %q is not %s; write each value as it appears in your payments", setting.key, word, setting.description)
 			}
 		}
 	}
