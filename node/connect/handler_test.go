@@ -119,13 +119,13 @@ func TestTypeErrorIdentifiesField(t *testing.T) {
 		"an amount in yuan":            {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
 		"an amount in yuan as text":    {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; give minor units`},
 		"an amount in dinar":           {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; give minor units`},
-		"an amount with leading zeros": {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has zeros before the number; leave them out`},
+		"an amount with leading zeros": {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has leading zeros; remove them`},
 		"a number that is too large":   {"Check", `{"payment":{"timeMs":99999999999999999999}}`, "payment.time_ms", "99999999999999999999 is too large"},
-		"a number for text":            {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "is not a text; write it in quotes"},
-		"a phone as a number":          {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "is not a text; write it in quotes"},
+		"a number for text":            {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "is not a string; write it in quotes"},
+		"a phone as a number":          {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "is not a string; write it in quotes"},
 		"text for a boolean":           {"Check", `{"no_subjects":"yes"}`, "no_subjects", "is not true or false; write one of them, without quotes"},
 		"a number for text in the second check": {"CheckBatch", "{\"checks\":[{\"subjects\":[{\"value\":\"é\"}],\"minSize\":\"1\"},\n {\"payment\":{\"channel\":\"二维码\",\"transaction_id\":12345}}]}",
-			"checks[1].payment.transaction_id", "is not a text; write it in quotes"},
+			"checks[1].payment.transaction_id", "is not a string; write it in quotes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			resp, err := server.Client().Post(server.URL+"/risknet.v1.Checks/"+c.method, "application/json", strings.NewReader(c.body))

@@ -52,7 +52,7 @@ func newFieldError(path, problem string) error {
 func explainValue(field protoreflect.FieldDescriptor, jsonValue string) string {
 	switch field.Kind() {
 	case protoreflect.StringKind:
-		return "is not a text; write it in quotes"
+		return "is not a string; write it in quotes"
 	case protoreflect.BoolKind:
 		return "is not true or false; write one of them, without quotes"
 	case protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind:
@@ -66,7 +66,7 @@ func explainValue(field protoreflect.FieldDescriptor, jsonValue string) string {
 	if digits := strings.Trim(jsonValue, `"`); digits != "" && strings.Trim(digits, "0123456789") == "" {
 		problem = "is too large"
 		if digits[0] == '0' {
-			problem = "has zeros before the number; leave them out"
+			problem = "has leading zeros; remove them"
 		}
 	}
 	return fmt.Sprintf("%.40s %s", jsonValue, problem)

@@ -25,7 +25,7 @@ func refuseMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 			continue
 		}
 		if match := amountWithPoint.FindSubmatch(body); match != nil {
-			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; give minor units: 50 yuan are 5000")
+			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; give minor units: write 5000 for 50 yuan")
 		}
 	}
 	if !bytes.Contains(body, []byte(".")) { // fast path
