@@ -124,7 +124,7 @@ func TestOtherKeysCannotReadDrafts(t *testing.T) {
 	}{
 		"a member's key":            {node.memberKey, nil, "key: drafts are only for holders of a current signing key of the hub"},
 		"a call of ten minutes ago": {node.hubKey1, func(c *apiv1.DraftsCall) { c.TimeMs -= 600_000 }, "time_ms: is -600 s from this node's clock"},
-		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: is of another network"},
+		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: belongs to another network"},
 	} {
 		if got, err := node.call(c.key, c.change); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)

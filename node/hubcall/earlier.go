@@ -19,7 +19,7 @@ func ReadEarlier(keys Keys, now time.Time, maxAge time.Duration, domain, errPref
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
 	}
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: is of another network")
+		return status.Error(codes.InvalidArgument, "network_id: belongs to another network")
 	}
 	if now.Sub(time.UnixMilli(call.GetTimeMs())) > maxAge {
 		return status.Errorf(codes.InvalidArgument, "time_ms: the call was signed more than %d days ago", maxAge/(24*time.Hour))

@@ -56,7 +56,7 @@ func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, c
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
 	}
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: is of another network")
+		return status.Error(codes.InvalidArgument, "network_id: belongs to another network")
 	}
 	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis || skewMillis < -maxSkewMillis {
 		return status.Errorf(codes.InvalidArgument, "time_ms: is %d s from this node's clock; set the clock that is wrong", skewMillis/1000)
