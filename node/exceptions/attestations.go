@@ -66,7 +66,7 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 	keys := check.IdentityKeys(institution, subjects)
 	if slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {
 		if serving.UsableTransactionID(req.TransactionId) == "" {
-			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or names no payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id, amount and currency")
+			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or does not identify a payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id, amount and currency")
 		}
 		if req.Amount <= 0 {
 			return nil, status.Error(codes.InvalidArgument, "amount: must be above 0; give the amount of the payment for which the payer was identified")
@@ -89,7 +89,7 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 	case req.Result != "passed" && req.Result != "failed":
 		return 0, status.Errorf(codes.InvalidArgument, "result: %q must be passed or failed", req.Result)
 	case req.ValidMs < 0 || req.ValidMs > maxIdentityMillis:
-		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: is %d; an identity check is valid for at most 24 hours, which are %d", req.ValidMs, maxIdentityMillis)
+		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: is %d; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityMillis)
 	case req.Result == "failed":
 		return 0, nil
 	case req.ValidMs == 0:
@@ -106,7 +106,7 @@ func missingSubjectMessage(subjects []check.Subject) string {
 	case slices.ContainsFunc(subjects, isPlaceholder):
 		return "subjects: the payer or the device is a placeholder, such as unknown; give its real identifier"
 	case !slices.ContainsFunc(subjects, isDevice):
-		return "subjects: name no device; an identity check is valid only on the device on which it was made, or for one payment at a terminal or a store"
+		return "subjects: no device is given; an identity check is valid only on the device on which it was made, or for one payment at a terminal or a store"
 	}
-	return "subjects: name no payer; give the phone, card, account, wallet, e-mail address or identity, with the role payer"
+	return "subjects: no payer is given; give the phone, card, account, wallet, e-mail address or identity, with the role payer"
 }

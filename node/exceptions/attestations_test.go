@@ -45,8 +45,8 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 		wantChanged bool
 		wantError   string
 	}{
-		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: name no device"},
-		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: name no payer"},
+		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: no device is given"},
+		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: no payer is given"},
 		{"a placeholder", &apiv1.IdentityCheck{Result: "passed", Subjects: []*apiv1.Subject{phone, {Kind: "device", Value: "unknown"}}}, false, "is a placeholder"},
 		{"no result", &apiv1.IdentityCheck{Subjects: payerAndDevice}, false, "result: "},
 		{"more than a day", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 25 * 3_600_000}, false, "valid_ms: "},

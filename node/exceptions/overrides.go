@@ -44,7 +44,7 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(batch.Overrides) > maxOverrideBatch {
-		return status.Errorf(codes.InvalidArgument, "overrides: %d are given; at most %d go into one message", len(batch.Overrides), maxOverrideBatch)
+		return status.Errorf(codes.InvalidArgument, "overrides: %d are given; at most %d fit in one message", len(batch.Overrides), maxOverrideBatch)
 	}
 	return nil
 }
@@ -173,13 +173,13 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	}
 	switch {
 	case withListing && advice == risk.Allow:
-		return errors.New("advice: allow has no effect together with a listing; put the exception by itself")
+		return errors.New("advice: allow has no effect together with a listing; add the exception without a listing")
 	case override.ExpiresAtMs <= now:
 		return errors.New("expires: is missing or in the past; say when the exception ends")
 	case override.ExpiresAtMs > now+maxDuration && withListing:
-		return errors.New("expires: is more than five years away; no listing lasts so long")
+		return errors.New("expires: is more than five years away; no listing may last that long")
 	case override.ExpiresAtMs > now+maxDuration:
-		return errors.New("expires: is more than 180 days away; no exception lasts so long")
+		return errors.New("expires: is more than 180 days away; no exception may last that long")
 	case override.Comment == "" || len(override.Comment) > risk.MaxTextBytes:
 		return fmt.Errorf("comment: is required, with at most %d bytes; it is part of each answer to which the exception applies", risk.MaxTextBytes)
 	}

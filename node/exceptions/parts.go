@@ -35,7 +35,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 		}
 		const tokenSize = len(risk.Token{})
 		if len(group.Tokens)%tokenSize != 0 {
-			return nil, nil, fmt.Errorf("tokens: %d bytes are no whole number of tokens", len(group.Tokens))
+			return nil, nil, fmt.Errorf("tokens: %d bytes are not a whole number of tokens", len(group.Tokens))
 		}
 		tokens := make([]risk.Token, len(group.Tokens)/tokenSize)
 		for i := range tokens {

@@ -187,7 +187,7 @@ func (c *peerContact) update(e *env.Env, contacted, answered int) {
 		c.hasAnswer = true
 		c.isAlone.Store(false)
 		if c.hasAlarmed {
-			e.Log.Info("another node of this institution has answered; the own exceptions are up to date")
+			e.Log.Info("another node of this institution has answered; this node's exceptions are up to date")
 		}
 	case contacted > 0:
 		c.isAlone.Store(true)
