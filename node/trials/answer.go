@@ -64,7 +64,7 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= MostAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the most; ask again at %s", MostAnswers, apiv1.Moment(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
+		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the limit; ask again at %s", MostAnswers, apiv1.Moment(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
 	secret, err := s.loadCrowdSecret()
 	if err != nil {

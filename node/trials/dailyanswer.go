@@ -44,7 +44,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= maxDailyAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has sent its refusals to the hub %d times in 24 hours, which is the most", maxDailyAnswers)
+		return nil, status.Errorf(codes.ResourceExhausted, "has sent its refusals to the hub %d times in 24 hours, which is the limit", maxDailyAnswers)
 	}
 	secret, err := s.loadCrowdSecret()
 	if err != nil {

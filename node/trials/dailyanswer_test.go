@@ -40,7 +40,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the most") {
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the limit") {
 		t.Error("request over the limit: got", err)
 	}
 	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MostAnswers); len(questions) > 0 || err != nil {

@@ -210,7 +210,7 @@ func (s *Service) parseCandidate(req *apiv1.TryRulesRequest) (c candidate, err e
 		err = fmt.Errorf("source: has %d bytes; a rule set has at most %d", len(req.Source), risk.MaxRuleSetBytes)
 	}
 	if err == nil && len(req.Source) > 0 && len(req.Policy) > 0 {
-		err = errors.New("policy: a trial is of a rule set or of a policy; give only one of them")
+		err = errors.New("policy: a trial tests either a rule set or a policy; give only one of them")
 	}
 	if err == nil {
 		err = validateTimeRange(req, s.Now())
@@ -419,7 +419,7 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker
 func noResultError(missing []*apiv1.Missing) error {
 	for _, node := range missing {
 		if node.Why != missingReason(answers.ErrDecisionsOff) {
-			return status.Errorf(codes.FailedPrecondition, "this node keeps no decisions, and %s has given no result: %s", node.Name, node.Why)
+			return status.Errorf(codes.FailedPrecondition, "this node keeps no decisions, and %s returned no result: %s", node.Name, node.Why)
 		}
 	}
 	return answers.ErrDecisionsOff

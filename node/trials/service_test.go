@@ -237,7 +237,7 @@ func TestErrorMentionsUnreachableNode(t *testing.T) {
 		t.Error(err)
 	}
 	err := noResultError([]*apiv1.Missing{disabled, {Name: "n3", Why: "cannot be reached"}})
-	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "n3 has given no result: cannot be reached") {
+	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "n3 returned no result: cannot be reached") {
 		t.Error(err)
 	}
 }
