@@ -314,7 +314,7 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 		}
 	}
 	if hintsToday >= maxHintsPerDay {
-		return status.Errorf(codes.ResourceExhausted, "noticed: the hub has accepted %d hints of this institution today, which is the most; call the hub", hintsToday)
+		return status.Errorf(codes.ResourceExhausted, "noticed: the hub has accepted %d hints from this institution today, which is the limit; contact the hub", hintsToday)
 	}
 	run, err := findImport(k.state, k.ledgerSize(), reporter, hint.SinceMs)
 	if err != nil {
@@ -324,7 +324,7 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 		return status.Error(codes.Unavailable, "noticed: this node does not have the listings yet; try again")
 	}
 	if run == nil {
-		return status.Errorf(codes.InvalidArgument, "noticed: %s has made no listings at %s", reporter, time.UnixMilli(hint.SinceMs).UTC().Format(time.RFC3339))
+		return status.Errorf(codes.InvalidArgument, "noticed: %s reported no listings at %s", reporter, time.UnixMilli(hint.SinceMs).UTC().Format(time.RFC3339))
 	}
 	k.Log.Info("a member says that new listings stop unusually many payments; nobody has verified it", "reporter", reporter.String(), "member", member, "leaves", strconv.FormatUint(run.From, 10)+"-"+strconv.FormatUint(run.To-1, 10))
 	if err := k.hints.records.Put(shared.Record{ID: id, Value: strconv.FormatInt(run.At, 10), EndsAt: k.Now().Add(hintRetention).UnixMilli()}); err != nil {
