@@ -56,7 +56,7 @@ func decideStart(anchored, stored *incarnation, hasData, anchorEmpty bool, next 
 	case !hasData:
 		return startPlan{number: next(anchored.Number), startEmpty: true, reason: "the data is missing, and the anchor shows that there was some"}, nil
 	case stored == nil:
-		return startPlan{number: anchored.Number}, &untrustedError{reason: "it does not name its node"}
+		return startPlan{number: anchored.Number}, &untrustedError{reason: "it does not record which node it belongs to"}
 	case stored.Number < anchored.Number && anchorEmpty:
 		return startPlan{number: anchored.Number, startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
 	case stored.Number < anchored.Number:

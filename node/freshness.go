@@ -64,7 +64,7 @@ func (n *Node) freshen(ctx context.Context) error {
 			return
 		}
 		if err := n.recovery.initial.finish(); err != nil {
-			n.log.Warn("it could not be saved that this node has caught up", "error", err)
+			n.log.Warn("cannot record that this node has caught up", "error", err)
 		}
 	})
 	return nil

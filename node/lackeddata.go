@@ -49,7 +49,7 @@ func (info *RecoverInfo) LackedDataError() error {
 
 func (lacked *LackedData) since() string {
 	if lacked.Since.IsZero() {
-		return "a time that it does not show"
+		return "an unknown time"
 	}
 	return lacked.Since.UTC().Format("2006-01-02 15:04 UTC")
 }

@@ -76,7 +76,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	}
 	index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Name == name && r.Node.String() != cfg.ID })
 	if index < 0 {
-		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; name one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
+		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
 	}
 	peerClient := peerledger.New(creds, Environment{}.withDefaults().Dial, nodes[index])
 	peerLedger, err := peerClient.Checkpoint(ctx, network.Origin, nodes)
@@ -87,7 +87,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	if err != nil {
 		peerClient.Close()
 		if unreachable, ok := errors.AsType[*url.Error](err); ok {
-			err = fmt.Errorf("%s: cannot be reached (%w); start it, or take another node that is up", name, unreachable.Err)
+			err = fmt.Errorf("%s: cannot be reached (%w); start it, or choose another node that is up", name, unreachable.Err)
 		}
 		return nil, fmt.Errorf("fetch-from: %w", err)
 	}
@@ -150,7 +150,7 @@ func copyState(ctx context.Context, l *peerledger.SignedLedger, cfg *Config, cre
 		return err
 	}
 	if info.Size != l.Size || info.Root != risk.Hash(l.Root) {
-		return fmt.Errorf("it sent a state of %d leaves with root %s, and other nodes have confirmed %d leaves with root %s; try again, and if it stays so, take another node", info.Size, info.Root, l.Size, risk.Hash(l.Root))
+		return fmt.Errorf("it sent a state of %d leaves with root %s, and other nodes have confirmed %d leaves with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, l.Size, risk.Hash(l.Root))
 	}
 	return nil
 }

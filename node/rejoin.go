@@ -261,7 +261,7 @@ func ReadLacked(path string) (commands []LackedCommand, err error) {
 		if err := decoder.Decode(&command); errors.Is(err, io.EOF) {
 			return commands, nil
 		} else if err != nil {
-			return nil, fmt.Errorf("%s: command %d: %w; name the file that `risknet node rejoin` has written", path, len(commands)+1, err)
+			return nil, fmt.Errorf("%s: command %d: %w; specify the file that `risknet node rejoin` wrote", path, len(commands)+1, err)
 		}
 		commands = append(commands, command)
 	}

@@ -151,7 +151,7 @@ func verifyServers(nodes []*risk.PutNode, current, servers []consensus.Server) e
 		}
 	}
 	if 2*len(present) <= len(recordedVoters) {
-		return fmt.Errorf("configuration of a snapshot: it has only %d of the %d voters that the records name; remove the records of nodes that are gone for good", len(present), len(recordedVoters))
+		return fmt.Errorf("configuration of a snapshot: it has only %d of the %d recorded voters; remove the records of nodes that are gone for good", len(present), len(recordedVoters))
 	}
 	return nil
 }
