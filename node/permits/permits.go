@@ -152,7 +152,7 @@ func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
 	code, retired := s.acquirers.Acquirer(acquirer)
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
-		b.refuse("no_acquirer", "the merchant names no acquirer", "商户标识中没有收单机构代码",
+		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",
 			"give the code of its acquirer beside the tokens of the merchant, in the field acquirer", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
 		return nil
 	case code == "":
