@@ -90,7 +90,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 	}
 	reader.hub = network.Hub
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {
-		return 0, 0, status.Errorf(codes.OutOfRange, "to: the ledger of this node has %d entries, and the range ends at %d; check that the range is the one that the import has printed", reader.store.Head().Size, reader.req.To)
+		return 0, 0, status.Errorf(codes.OutOfRange, "to: the ledger of this node has %d entries, and the range ends at %d; check that the range is the one that the import printed", reader.store.Head().Size, reader.req.To)
 	}
 	if from, to = reader.req.From, cmp.Or(reader.req.To, reader.store.Head().Size); reader.req.SinceMs != 0 {
 		if from, err = reader.firstLeafSince(to); err != nil {
@@ -98,7 +98,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		}
 	}
 	if firstLeaf := reader.store.LedgerFrom(); from < firstLeaf {
-		return 0, 0, status.Errorf(codes.Unavailable, "from: this node has the ledger from entry %d on and still fetches the rest; ask again later, or ask another node", firstLeaf)
+		return 0, 0, status.Errorf(codes.Unavailable, "from: this node has the ledger from entry %d on and is still fetching the rest; ask again later, or ask another node", firstLeaf)
 	}
 	return from, to, nil
 }

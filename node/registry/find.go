@@ -95,7 +95,7 @@ func parseFilter(req *apiv1.FindListingsRequest) (listingFilter, error) {
 		filter.states, errs[4] = append(filter.states, state), cmp.Or(errs[4], err)
 	}
 	if cursorKind := filter.after.key.Kind; filter.kind != 0 && cursorKind != 0 && cursorKind != filter.kind {
-		errs[0] = fmt.Errorf("after: this cursor belongs to a search for other kinds than %s; use the filter of the last page, or leave out the cursor", filter.kind)
+		errs[0] = fmt.Errorf("after: this cursor belongs to a search for a kind other than %s; use the filter of the last page, or leave out the cursor", filter.kind)
 	}
 	if err := cmp.Or(errs[:]...); err != nil {
 		return filter, status.Error(codes.InvalidArgument, err.Error())
