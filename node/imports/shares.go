@@ -58,7 +58,7 @@ func validateShare(share *apiv1.ImportShare) error {
 		return status.Errorf(codes.InvalidArgument, "list: has %d bytes; at most %d are allowed", len(share.List), maxListName)
 	}
 	if share.GetPaid() > share.GetSubjects() {
-		return status.Errorf(codes.InvalidArgument, "paid: is %d, and the list has %d subjects", share.Paid, share.Subjects)
+		return status.Errorf(codes.InvalidArgument, "paid: is %d, but the list has only %d subjects", share.Paid, share.Subjects)
 	}
 	return nil
 }
