@@ -93,7 +93,7 @@ func (l *Log) logResult(restore *check.Restoring, skipped skippedPages, totalByt
 		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so an earlier payment that is checked again counts twice")
 	}
 	if len(reasons) == 0 {
-		log.Info("the velocity counters from before the start are loaded")
+		log.Info("the saved velocity counters are loaded")
 		return
 	}
 	log.Warn("some velocity counters are lost, so rules may count too few payments for up to 30 days", "because", strings.Join(reasons, "; "), "directory", l.dir)
