@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A verdict says two things: what the payer needs, and what to do with the payee's money. A verdict
-// without reasons needs none of this file.
+// A verdict contains advice for the payer and advice for the payee's money. The code in this file matters only for
+// verdicts that have reasons.
 
 // payeeListings has the data about the payee's listings that is needed after all subjects were looked up.
 type payeeListings struct {
@@ -24,7 +24,7 @@ type firstReport struct {
 	weight  int // index in the weights of the verdict
 }
 
-// resetPayee resets the data about the payee's listings. Few checks have any, so few pay for this.
+// resetPayee resets the data about the payee's listings. Most checks have no such data and return early.
 func (w *work) resetPayee() {
 	p := &w.payee
 	if p.listed == (rules.Party{}) && len(p.started) == 0 {
@@ -47,10 +47,10 @@ func (w *work) addDelayStarts(s *Subject, list []risk.Standing) {
 	}
 }
 
-// weighPrepayments weighs the current subject's listings whose codes endanger prepaid money. It weighs
-// them apart from the others, because a report about something else does not confirm them. The
-// subject's weight must be the last one of the verdict, and most is its strictest advice.
-func (w *work) weighPrepayments(most risk.Advice) {
+// weighPrepayments weighs the current subject's listings whose codes endanger prepaid money. It weighs them apart
+// from the others, because a report about something else does not confirm them. The subject's weight must be the last
+// one of the verdict, and maxAdvice is its strictest advice.
+func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.endangering[:0]
 	for _, s := range w.matching {
 		if risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.ActiveAt(w.now) && s.Body.Category != risk.CategoryName {
@@ -64,7 +64,7 @@ func (w *work) weighPrepayments(most risk.Advice) {
 	weight, last := w.view.policy.Weigh(w.now, list), len(w.verdict.Weights)-1
 	result := &w.verdict.Weights[last].Prepayments
 	for i, s := range list {
-		if adviceOf(s, w.now, w.phase, min(most, weight.AtMost)) < risk.StepUp {
+		if adviceOf(s, w.now, w.phase, min(maxAdvice, weight.AtMost)) < risk.StepUp {
 			continue
 		}
 		result.WarnsPayer = true
@@ -113,8 +113,8 @@ func (w *work) setSettlement() risk.Advice {
 func (w *work) isOfPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
-		// A fault is no reason to verify this payer. But the advice for a fault is the least advice of the
-		// answer, so a milder one for the payer must not replace it.
+		// A fault is not a reason to verify this payer. But the advice for a fault is a lower bound for the answer,
+		// so milder advice for the payer must not replace it.
 		return r.Advice > risk.Limit
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
@@ -144,9 +144,9 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 	return r
 }
 
-// Settlement returns the advice for a merchant's money and its end, if the listings of one token delay the
-// settlement in any phase because prepaid money is in danger. Otherwise it returns zeros. Like
-// [View.Advises], it considers neither rules nor exceptions. all must have all listings of the token.
+// Settlement returns the advice for a merchant's money and its end, if the listings of one token delay the settlement
+// in any phase because prepaid money is in danger. Otherwise it returns zeros. Like [View.Advises], it considers
+// neither rules nor exceptions. The slice all must contain every listing of the token.
 func (v *View) Settlement(kind risk.Kind, token risk.Token, all []risk.Standing, now int64) (advice risk.Advice, until int64) {
 	at := slices.IndexFunc(all, func(s risk.Standing) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
 	if at < 0 {

@@ -13,16 +13,17 @@ type Listings struct {
 	Now         int64 // Unix milliseconds
 }
 
-// counts reports whether a listing can be a reason for an escrow. It cannot if it must not be used for payments, if
-// its reporter only wants to observe, or if the hub has decided about a complaint that it must not delay money.
+// counts reports whether a listing can be a reason for an escrow. Its risk type must endanger prepaid money. Listings
+// of victims do not count. Nor does a listing that is not meant for screening payments, that only advises observing,
+// or that the hub has barred from delaying money after a complaint.
 func counts(s *risk.Standing) bool {
 	limit := s.Listing.Dispute.AtMost
 	return risk.EndangersPrepayments(s.Listing.Item.Code) && s.Body.Part != risk.PartVictim && s.Body.Purposes&risk.PurposeScreening != 0 &&
 		s.Body.Action >= risk.StepUp && (limit == 0 || limit >= risk.DelaySettlement)
 }
 
-// weigh weighs the listings that count, as a check does. If withSuspended is set, it takes suspended listings for
-// listings in force.
+// weigh weighs the listings that count, as a check does. If withSuspended is set, it treats suspended listings as in
+// force.
 func (l *Listings) weigh(withSuspended bool) risk.Weight {
 	var counted []*risk.Standing
 	for _, s := range l.All {
@@ -50,18 +51,18 @@ func (l *Listings) PermitEscrow() bool { return l.suffices(l.weigh(false)) }
 // AreSuspended reports whether only a suspension keeps the listings from permitting an escrow.
 func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(l.weigh(true)) }
 
-// Code returns the risk type of the gravest listing in force that counts, or zero.
+// Code returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
 func (l *Listings) Code() uint32 {
-	var gravest *risk.Item
+	var mostSevere *risk.Item
 	for _, s := range l.All {
-		if item := &s.Listing.Item; counts(s) && s.ActiveAt(l.Now) && (gravest == nil || item.Level < gravest.Level || item.Level == gravest.Level && item.Code < gravest.Code) {
-			gravest = item
+		if item := &s.Listing.Item; counts(s) && s.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
+			mostSevere = item
 		}
 	}
-	if gravest == nil {
+	if mostSevere == nil {
 		return 0
 	}
-	return uint32(gravest.Code)
+	return uint32(mostSevere.Code)
 }
 
 // Missing returns an error that says why the listings do not permit an escrow, or nil if they do.
@@ -87,23 +88,23 @@ func (l *Listings) Missing() error {
 		"merchant: its reports weigh too little (confidence %d of 1000), or have only a name; an escrow needs a stronger report, or an authority", w.Confidence)
 }
 
-// EndReason returns why the listings do not permit an escrow that has started at a time. If several listings have
-// ended since, the last one counts.
+// EndReason returns why the listings no longer permit an escrow that started at startedAt. If several listings have
+// ended since then, it returns the reason for the latest.
 func (l *Listings) EndReason(startedAt int64) string {
 	reason, last := TooFewOrigins, startedAt
 	for _, s := range l.All {
 		if !risk.EndangersPrepayments(s.Listing.Item.Code) {
 			continue
 		}
-		if why, at := endOf(s, l.Now); why != "" && at >= last {
-			reason, last = why, at
+		if endReason, at := listingEnd(s, l.Now); endReason != "" && at >= last {
+			reason, last = endReason, at
 		}
 	}
 	return reason
 }
 
 // endOf returns why and since when a listing does not count. The reason is empty if it still counts.
-func endOf(s *risk.Standing, now int64) (reason string, at int64) {
+func listingEnd(s *risk.Standing, now int64) (reason string, at int64) {
 	l := &s.Listing
 	switch state := l.StateAt(now); {
 	case l.Dispute.Freed:

@@ -28,7 +28,8 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	return false, bilingual.Errorf("没有 %q 这种操作", "change: %q is not known", e.What)
 }
 
-// admitRelease validates an event after which the order has the state next, and later the state final.
+// admitRelease validates an event that moves a kept order to the state next. The event is a repeat if the order is
+// already in next, or in final, the state that follows next.
 func (o *Order) admitRelease(next, final string) (bool, error) {
 	if o.State == Kept || o.State == next || o.State == final {
 		return o.State == Kept, nil

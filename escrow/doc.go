@@ -25,7 +25,7 @@ type Event = apiv1.EscrowEvent
 // The kinds of events about a whole escrow. They are stored, so they never change.
 const (
 	Start   = "start"
-	Rekey   = "rekey" // the merchant was named again
+	Rekey   = "rekey" // adds new tokens of the merchant
 	Keep    = "keep"
 	Suspend = "suspend"
 	Resume  = "resume"
@@ -36,8 +36,8 @@ const (
 const (
 	Add          = "add"
 	Remove       = "remove"
-	Delivered    = "delivered" // the carrier says so
-	Confirmed    = "confirmed" // the buyer's institution says that it was delivered
+	Delivered    = "delivered" // confirmed by the carrier
+	Confirmed    = "confirmed" // delivery confirmed by the buyer's institution
 	Pay          = "pay"       // a person's decision
 	Return       = "return"    // a person's decision
 	HoldReturned = "hold_returned"
@@ -107,7 +107,8 @@ const (
 	// MaxKeep is how far ahead the next decision can be.
 	MaxKeep = 90 * day
 	// MaxSuspension is how long orders stay kept while a listing that the escrow needs is suspended. Money that was
-	// paid out cannot be recovered, so the hub gets this time to examine the listing. It is the time of a hold.
+	// paid out cannot be recovered, so the hub gets this time to examine the listing. It equals the longest hold
+	// without a police or court order.
 	MaxSuspension = 72 * time.Hour
 	// Retention is how long an escrow is stored after its last event, if it has ended and has no open money.
 	Retention = 180 * day
@@ -120,7 +121,7 @@ const (
 	MaxConfirmationsPerCall = 1_000
 	// MaxAmount is the highest amount of an order in minor units. The sum of 900,000 such orders fits an int64.
 	MaxAmount = 10_000_000_000_000
-	// maxOrderEvents limits the events of an order that leave it open, such as partial refunds.
+	// maxOrderEvents limits how many events an order can collect while it stays open, for example by partial refunds.
 	maxOrderEvents = 50
 )
 

@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// beijing is the time zone of the whole of China.
+// beijing is the time zone used throughout China.
 var beijing = time.FixedZone("北京时间", 8*60*60)
 
-// Notice returns the text with which an acquirer informs its merchant: why the money is kept, until when, and the way
-// out. It names no reporter. It also leaves out the reasons that people have written, because they may name one. The
-// English text has times in the time zone of now, the Chinese text has Beijing time.
+// Notice returns the text with which an acquirer informs its merchant: why the money is kept, until when, and how to
+// get it released. The text identifies no reporter. It also omits the reasons written by staff, because they might
+// identify a reporter. The English text has times in the time zone of now, the Chinese text has Beijing time.
 func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bool) string {
 	kind, isKnown := risk.RiskTypeOf(uint16(v.Code))
 	texts, name, zone := englishNotice, kind.English, now.Location()

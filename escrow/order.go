@@ -13,8 +13,8 @@ type Order struct {
 	// Release is the event after which the order is not kept any more, or nil.
 	Release *Event
 	LastAt  int64 // time of the last event
-	// Unsaved has events without a time for holds under which money went back to the buyer. They are counted already.
-	// The caller stores them, because a hold may be deleted before the escrow is.
+	// Unsaved lists events for money that went back to the buyer under a hold. They are already included in the sums,
+	// but have no timestamp yet. The caller must store them, because a hold may be deleted before the escrow is.
 	Unsaved []*Event
 
 	applied    []*Event // the events since the order was added that have moved money
@@ -50,8 +50,8 @@ func nextAdd(events []*Event, i int) int {
 	return len(events)
 }
 
-// movesMoney reports whether the acquirer has recorded a payment with an event. Such an order is never removed, even
-// if another node has accepted the removal.
+// movesMoney reports whether e records a payout, refund or return by the acquirer. An order with such an event is
+// never removed, even if another node accepted the removal.
 func movesMoney(e *Event) bool { return e.What == PaidOut || e.What == Refunded || e.What == Returned }
 
 // OrderOf applies the sorted events of an order. end is the end of its escrow, or nil. holds are the holds that
@@ -79,8 +79,8 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	return o
 }
 
-// release ends the keeping of an order. The first reason counts, so that the task of a settlement system does not
-// change while the system works on it.
+// release records that the order's money is no longer kept. Only the first release takes effect, so that the task of
+// a settlement system does not change while the system works on it.
 func (o *Order) release(e *Event) {
 	if o.Release != nil || o.Open == 0 {
 		return

@@ -1,7 +1,6 @@
-// Package partner defines the messages that two institutions can send each other about single
-// orders, and what these messages change. With a hold, the payer's institution requests that the
-// merchant's institution does not pay out the money of an order. With a warning, an institution
-// informs another one about suspicious orders.
+// Package partner defines the messages that two institutions can send each other about single orders, and what these
+// messages change. With a hold, the payer's institution asks the merchant's institution not to pay out the money of
+// an order. With a warning, an institution informs another one about suspicious orders.
 //
 // The messages are signed, and both institutions keep them. The state of a hold or warning depends
 // only on its messages and the time ([Holding], [Warned]). So both institutions and an auditor
@@ -17,24 +16,23 @@ import (
 )
 
 const (
-	// AnswerWithin is the time in which a requested hold must be answered. After that, the request
-	// lapses.
+	// AnswerWithin is how long the holder has to answer a request for a hold. After that, the request lapses.
 	AnswerWithin = 2 * time.Hour
 	// MaxHours is the longest hold, in hours, without an order of the police or a court.
 	MaxHours = 72
 	// MaxReference is the longest hold by order of the police or a court. They can extend it later.
 	// For example, a bank's deposits are frozen for a year at a time.
 	MaxReference = 366 * 24 * time.Hour
-	// WarningOpen is the time after a warning in which it can be answered.
+	// WarningOpen is how long a warning can be answered.
 	WarningOpen = 30 * 24 * time.Hour
-	// Keep is the time for which messages are kept after the end of their hold or warning.
+	// Keep is how long messages are kept after the end of their hold or warning.
 	Keep = 180 * 24 * time.Hour
 	// MaxMessages is the largest number of messages about one hold or warning; see [HasRoom].
 	MaxMessages = 100
 	// MaxOrders is the largest number of orders in one warning.
 	MaxOrders = 10
-	// MaxWords, MaxOrder and MaxBytes are the largest sizes of a note, of the number of an order,
-	// and of an encoded message, in bytes.
+	// MaxWords, MaxOrder and MaxBytes are the maximum sizes, in bytes, of a note, an order number and an encoded
+	// message.
 	MaxWords, MaxOrder, MaxBytes = 500, 64, 4 << 10
 )
 
@@ -59,8 +57,8 @@ const (
 	NotConfirmed = "not_confirmed" // receiver: nothing suspicious was found
 )
 
-// Accept is a message of an institution to itself. It sets the amount and the hours up to which a
-// partner's holds need no permission by a person.
+// Accept is a message that an institution sends to itself. It allows a partner's holds in advance, up to an amount
+// and a number of hours.
 const Accept = "accept"
 
 // Further states of holds and warnings.
@@ -124,8 +122,8 @@ func Ends(m *apiv1.PartnerMessage) bool {
 	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Done, NotConfirmed}, m.What)
 }
 
-// HasRoom reports whether a message can be added to a hold or warning that already has count messages. The limit is
-// MaxMessages, and twice as many for messages that end the hold or warning.
+// HasRoom reports whether m can be added to a hold or warning that already has count messages. The limit is
+// MaxMessages. It is doubled if m ends the hold or warning.
 func HasRoom(m *apiv1.PartnerMessage, count int) bool {
 	return count < MaxMessages || Ends(m) && count < 2*MaxMessages
 }
@@ -136,7 +134,7 @@ func WaitsForAnswer(e *apiv1.InboxEntry) bool {
 	return slices.Contains([]string{"hold_asked", "hold_allowed", "hold_longer", "hold_withdrawn", "warning_received"}, e.GetWhat())
 }
 
-// SameTwo reports whether two messages are between the same two institutions, in any direction.
+// SameTwo reports whether two messages are between the same two institutions, in either direction.
 func SameTwo(a, b *apiv1.PartnerMessage) bool {
 	return a.From == b.From && a.To == b.To || a.From == b.To && a.To == b.From
 }

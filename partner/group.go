@@ -11,14 +11,14 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A group is the holds that an institution has asked for together, on orders of one merchant. Each hold still has its
-// own messages and its own state, so a node that knows no groups handles them one by one.
+// A group is a set of holds that an institution requested together, on orders of one merchant. Each hold keeps its
+// own messages and state, so a node that does not support groups handles the holds one by one.
 
 // MaxGroup is the largest number of holds that an institution can ask for in one request.
 const MaxGroup = 2_000
 
-// GroupOf returns the id of the group of a request. It is empty if the request has no group, or has a reference of
-// police or a court, because a person reads each such document.
+// GroupOf returns the group id of a request, or "" if it has no group. A request that cites a police or court order
+// is never in a group, because a person must read each such document.
 //
 // The id depends on all terms that a person sees when answering the group. So a sender cannot add a hold with other
 // terms to a group, or join the group of another institution.
@@ -30,8 +30,8 @@ func GroupOf(request *apiv1.PartnerMessage) string {
 	return hex.EncodeToString(sum[:IDBytes])
 }
 
-// Answerable returns the holds of a group that get the answer [Allow] or [Refused]. An allowed hold can still be
-// refused while no money is held.
+// Answerable returns the holds of a group to which answer applies. answer is [Allow] or [Refused]. An allowed hold
+// can still be refused while no money is held.
 func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""

@@ -20,13 +20,12 @@ type Holding struct {
 	grantedTerms       terms  // terms of the hold before the asker wanted a later end
 	refusedTerms       terms  // terms of the later end that was refused last
 	latestEnd          int64  // latest end that the holder may still choose
-	hoursWithoutPerson uint32 // longest hold without a person, in hours; 0 means any
+	hoursWithoutPerson uint32 // limit of an automatic permission; 0 means none
 	orderAmount        int64  // whole amount of the order; 0 until money is held
 	isAllowedAgain     bool   // a person has allowed the hold after a refusal
 }
 
-// terms has the end of a hold, and the reasons for it: the reference of the police or a court, and
-// the name of the person who allowed it.
+// terms holds the end time of a hold, the police or court reference behind it, and the person who allowed it.
 type terms struct {
 	reference, allowedBy string
 	until                int64
@@ -54,8 +53,8 @@ func HoldOf(list []Message, now int64) *Holding {
 	return h
 }
 
-// Counts returns an error that names the broken rule if the message with these bytes has no effect on the hold.
-// Otherwise it returns nil. The list has all messages about the hold, and must be sorted.
+// Counts returns nil if the encoded message takes effect on the hold, and otherwise an error that describes the
+// broken rule. list must contain all messages about the hold, sorted.
 func Counts(list []Message, encoded []byte) error {
 	for i, m := range list {
 		if i > 0 && bytes.Equal(m.Encoded, encoded) {
@@ -82,10 +81,10 @@ func (h *Holding) OpenUntil() int64 {
 
 func (h *Holding) isHeld() bool { return h.State == Held || h.State == PartlyHeld }
 
-// SeenBy returns the hold as the institution with the given name sees it. This is the asker or the holder.
-func (h *Holding) SeenBy(own string) *apiv1.Hold {
+// SeenBy returns the hold from the point of view of institution, which must be the asker or the holder.
+func (h *Holding) SeenBy(institution string) *apiv1.Hold {
 	out := &h.Hold
-	out.Received, out.Partner, out.ToDo = h.Holder == own, h.Holder, ""
+	out.Received, out.Partner, out.ToDo = h.Holder == institution, h.Holder, ""
 	if out.Received {
 		out.Partner, out.ToDo = h.Asker, h.nextTask()
 		if h.State == Asked && h.hoursWithoutPerson != 0 {
@@ -118,9 +117,8 @@ func (h *Holding) nextTask() string {
 	return ""
 }
 
-// MayHold returns an error unless the holder's institution has allowed to hold the money from now
-// until the given time. Only this institution can call it, because the permission is a message to
-// itself.
+// MayHold returns an error unless the holder has permission to hold the money from now until the given time. Only the
+// holder can call it, because the permission is a message that the holder sends to itself.
 func (h *Holding) MayHold(now, until int64) error {
 	if h.Withdrawn && !h.isHeld() {
 		return h.wrongState(h.Holder)
@@ -206,8 +204,8 @@ func (h *Holding) advance(now int64) {
 }
 
 // Apply applies a message. If the message breaks the rules, Apply returns an error for its sender. The hold then
-// changes only if a deadline has passed. If the holder has held the money before it received a withdrawal, the hold
-// is valid, and the holder has to release the money.
+// changes only if a deadline has passed. If the money was held before a withdrawal arrived, the hold is valid, and
+// the holder has to release the money.
 func (h *Holding) Apply(m *apiv1.PartnerMessage) error {
 	h.advance(m.AtMs)
 	switch m.What {

@@ -10,15 +10,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxMerchantTokens is the largest number of tokens with which a request names its merchant.
+// MaxMerchantTokens is the maximum number of merchant tokens in a hold request.
 const MaxMerchantTokens = 16
 
-// MerchantTokens returns tokens in the form that a request has: each token once, the newest epoch first, and at most
-// MaxMerchantTokens of them.
+// MerchantTokens normalizes tokens for a hold request. It removes duplicates, sorts the newest epoch first, and keeps
+// at most MaxMerchantTokens.
 func MerchantTokens(tokens []*apiv1.AskedToken) (list []*apiv1.AskedToken) {
 	for _, t := range tokens {
-		if one := []*apiv1.AskedToken{{Epoch: t.GetEpoch(), Token: t.GetToken()}}; !SameMerchant(list, one) {
-			list = append(list, one...)
+		if single := []*apiv1.AskedToken{{Epoch: t.GetEpoch(), Token: t.GetToken()}}; !SameMerchant(list, single) {
+			list = append(list, single...)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b *apiv1.AskedToken) int { return cmp.Compare(b.Epoch, a.Epoch) })

@@ -15,7 +15,7 @@ func Amount(minor int64, currency string) string {
 	return figures.Money(minor, currency) + " " + currency
 }
 
-// beijing is the time zone of the whole of China.
+// beijing is the time zone used throughout China.
 var beijing = time.FixedZone("北京时间", 8*60*60)
 
 // Notice returns the text with which the holder (the institution that has the money) informs the merchant: how much
@@ -55,7 +55,7 @@ func Notice(holding *Holding, holder, contact string, now time.Time, chinese boo
 	return out.String(), nil
 }
 
-// noticeLines has the texts of a notice in one language. They are formats of package fmt.
+// noticeLines holds the format strings of a notice in one language.
 type noticeLines struct{ held, why, kind, reference, objection, contact string }
 
 var englishNotice = noticeLines{

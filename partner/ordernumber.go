@@ -1,4 +1,4 @@
 package partner
 
-// ValidateOrderNumber returns an error unless a text has the form of an order number that two institutions can use.
+// ValidateOrderNumber returns an error unless order is a well-formed order number for messages between institutions.
 func ValidateOrderNumber(order string) error { return validateOrder(order) }

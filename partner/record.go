@@ -2,8 +2,8 @@ package partner
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// AcceptanceID returns the id of an institution's [Accept] message for a partner (another institution) and a
-// currency. No hold or warning can have an id of this form, so a partner cannot change the message.
+// AcceptanceID returns the id of the [Accept] message for a partner institution and a currency. Ids of holds and
+// warnings never have this form, so a partner cannot change the message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
 // Accepts reports whether an [Accept] message covers a hold, so that no person has to decide. The message covers only
@@ -12,8 +12,8 @@ func Accepts(accepted *apiv1.PartnerMessage, h *Holding) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }
 
-// NotTheirs reports whether the reason of a refusal shows an error of the asker: the payer is not its customer, or
-// the order does not exist.
+// NotTheirs reports whether a hold was refused because the requesting institution made a mistake: the payer is not
+// its customer, or the order does not exist.
 func NotTheirs(reason string) bool { return reason == "unknown_order" || reason == "not_your_customer" }
 
 // CountHold adds a hold to the statistics about a partner.

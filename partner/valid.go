@@ -44,12 +44,12 @@ func Valid(m *apiv1.PartnerMessage) error {
 	}
 	for _, field := range []struct {
 		name, text string
-		most       int
+		maxBytes   int
 	}{{"from", m.From, risk.MaxNameBytes}, {"to", m.To, risk.MaxNameBytes}, {"words", m.Words, MaxWords}, {"reference", m.Reference, risk.MaxNameBytes}, {"reason", m.Reason, risk.MaxNameBytes},
 		{"paid_by", m.PaidBy, risk.MaxNameBytes}, {"by", m.By, risk.MaxNameBytes}, {"partner", m.Partner, risk.MaxNameBytes}, {"group", m.Group, 2 * IDBytes}} {
-		if len(field.text) > field.most || !utf8.ValidString(field.text) {
+		if len(field.text) > field.maxBytes || !utf8.ValidString(field.text) {
 			return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）",
-				"%s: has %d bytes; at most %d are allowed, in UTF-8", field.name, len(field.text), field.most)
+				"%s: has %d bytes; at most %d are allowed, in UTF-8", field.name, len(field.text), field.maxBytes)
 		}
 	}
 	switch m.What {

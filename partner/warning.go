@@ -36,10 +36,10 @@ func WarningOf(list []Message, now int64) *Warned {
 // OpenUntil returns the time up to which the warning can be answered.
 func (w *Warned) OpenUntil() int64 { return w.SentAtMs + WarningOpen.Milliseconds() }
 
-// SeenBy returns the warning as the institution with the given name sees it. This is the sender or the receiver.
-func (w *Warned) SeenBy(own string) *apiv1.OrderWarning {
+// SeenBy returns the warning from the point of view of institution, which must be the sender or the receiver.
+func (w *Warned) SeenBy(institution string) *apiv1.OrderWarning {
 	out := &w.OrderWarning
-	out.Received, out.Partner = w.Receiver == own, w.Receiver
+	out.Received, out.Partner = w.Receiver == institution, w.Receiver
 	if out.Received {
 		out.Partner = w.Sender
 	}

@@ -2,12 +2,11 @@ package risk
 
 import "cmp"
 
-// One report that prepaid money is in danger delays a merchant's settlement for [FirstDelayMillis].
-// Its reporter must not be able to start this time again. The dates of a listing do not suffice for
-// that, because a new listing replaces an ended one in the index, and a revision replaces the body.
-// So from protocol 8 on, a listing has the start of its delay in [Listing.DelayFrom]. It is never
-// set to a later time, and a new listing takes it from the listing that it replaces. Listings with
-// other keys stay in the index, and [DelayEnd] compares them.
+// One report that prepaid money is in danger delays a merchant's settlement for [FirstDelayMillis]. The reporter must
+// not be able to restart this period. The dates of a listing cannot prevent a restart, because a new listing replaces
+// an ended one in the index, and a revision replaces the body. So from protocol 8 on, a listing has the start of its
+// delay in [Listing.DelayFrom]. It is never set to a later time, and a new listing takes it from the listing that it
+// replaces. Listings with other keys stay in the index, and [DelayEnd] compares them.
 //
 // The start depends on the body, which a replay may lack. So the outcome of the item has it too.
 
@@ -45,7 +44,7 @@ func readDelayTime(r *reader) int64 {
 // earlierStart returns the earlier of two times, of which zero means none.
 func earlierStart(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// canStartDelay reports whether an item with this status has written the content of a listing.
+// canStartDelay reports whether an item with this status wrote the content of a listing.
 func (s Status) canStartDelay() bool { return s == Created || s == CreatedBeside || hasReplacedBody(s) }
 
 // findDelayStarts finds the start of the delay for each of the n items of a report. Call it before
@@ -92,9 +91,9 @@ func (s *step) findDelayStart(report *Item, kind Kind, body Body) (int64, error)
 	return earlierStart(from, previous.DelayFrom), nil
 }
 
-// mayBeCredible reports whether a report can lead to step_up by itself. A mere suspicion cannot, so it
-// does not use up the delay of a later, proven report. The state depends on the result, so it must not
-// follow changes of [Policy.Weigh].
+// mayBeCredible reports whether a report can lead to step_up by itself. A mere suspicion cannot, so it does not use
+// up the delay of a later, proven report. The replicated state depends on the result, so this function must stay the
+// same even if [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	tier := b.Tier
 	if b.Part == PartLinked {
@@ -120,9 +119,9 @@ func (s *step) recordDelayStarts() {
 	}
 }
 
-// delayStartAfterUndo returns the start of the delay that a listing has after an undo. An undo puts an
-// ended listing back into the index, perhaps in the place of a later one whose delay has run. So the
-// delay of such a listing counts as started.
+// delayStartAfterUndo returns the start of the delay that a listing has after an undo. An undo puts an ended listing
+// back into the index, possibly replacing a later listing whose delay has already elapsed. So the delay of such a
+// listing counts as started.
 func (l *Listing) delayStartAfterUndo(now int64) int64 {
 	if l.DelayFrom == 0 && EndangersPrepayments(l.Item.Code) && l.StateAt(now).Terminal() {
 		return l.ReportedAt

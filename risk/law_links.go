@@ -86,8 +86,8 @@ func (s *step) countLinks(members []CaseMember) (n int, err error) {
 	return n, nil
 }
 
-// validateLink validates the clear part of a link. Under an older protocol, its refusal is of the kind
-// that older programs have for an unknown origin.
+// validateLink validates the plaintext part of a link. Under an older protocol, it refuses the link with the same
+// code that older programs use for an unknown origin.
 func (s *step) validateLink(item *Item) error {
 	if s.net.Protocol < LinkProtocol {
 		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub raises it", LinkProtocol, s.net.Protocol)
@@ -220,9 +220,9 @@ func (s *step) voidComplaint(link *Listing) error {
 	return s.closeComplaint(c, previous, Void, s.now, ItemID{})
 }
 
-// eraseLink destroys the words and the token of a link whose source has lost its words. No import can
-// repeat the link, so it needs no mark that leads to the merchant. A part of its salted commitment is
-// stored in place of the mark.
+// eraseLink destroys the text and the token of a link after the text of its source was erased. No import can repeat
+// the link, so it needs no mark that leads to the merchant. A part of its salted commitment is stored in place of the
+// mark.
 func (s *step) eraseLink(link *Listing, raw []byte) error {
 	if err := s.destroyEarlierVersions(link); err != nil {
 		return err

@@ -5,8 +5,8 @@ package risk
 // reporter, so that no member's reporting id is in a listing with the new acquirer's code. Its origin
 // has the kind [OriginLink], and names the listing of the credit code, which is the link's source.
 //
-// A link has no evidence of its own. It weighs as its source does (see [Policy.Weigh]), ends with it
-// (see law_links.go), and counts in nobody's precision.
+// A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends with its source
+// (see law_links.go). It does not affect any reporter's precision.
 
 // LinkProtocol is the first protocol with links.
 const LinkProtocol = 8
@@ -24,16 +24,16 @@ func (l *Listing) IsLink() bool { return l.Item.Origin.Kind == OriginLink }
 // LinkSource returns the id of the source that the origin of a link names.
 func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }
 
-// SetSource adds its source to a link. The link then advises no more than its source, and step_up at
-// most. It may be used only for the purposes of its source.
+// SetSource attaches the source to a link. The link's advice is then capped at the source's advice and at step_up. It
+// may be used only for the purposes of its source.
 func (s *Standing) SetSource(source *Standing) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)
 	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
 }
 
-// Report returns the listing that has the evidence: the source of a link, or else the listing itself.
-// Callers that count reporters use it, because a link is no further report.
+// Report returns the listing that has the evidence: the source of a link, or else the listing itself. Callers that
+// count reporters use it, because a link is not an additional report.
 func (s *Standing) Report() *Standing {
 	if s.Source != nil {
 		return s.Source

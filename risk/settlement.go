@@ -22,8 +22,8 @@ func (a Advice) IsAboutMoney() bool { return a == DelaySettlement || a == HoldFu
 // payeeKinds has the kinds of identifiers that only the side of the payee has.
 const payeeKinds = 1<<KindMerchant | 1<<KindCompany | 1<<KindStore | 1<<KindTerminal | 1<<KindMiniProgram | 1<<KindAgent
 
-// IsOnPayeesSide reports whether a subject of a payment belongs to the payee. A merchant does even if
-// the caller has not named its role.
+// IsOnPayeesSide reports whether a subject of a payment belongs to the payee. A merchant belongs to the payee even if
+// the caller specified no role.
 func IsOnPayeesSide(kind Kind, role Role) bool {
 	return role == RolePayee || role == RoleOther && payeeKinds>>kind&1 == 1
 }
@@ -36,9 +36,9 @@ type Prepayments struct {
 	Until      int64 // end of the delay, in Unix milliseconds; zero if the reports are confirmed
 }
 
-// DelayEnd returns the time until which a listing delays a settlement without a second origin. It
-// returns zero if no delay has started by now. Others are the listings of all identifiers of the payee,
-// in any state. The earliest start counts among the listings that may have the same source.
+// DelayEnd returns the time until which a listing delays a settlement without a second origin. It returns zero if no
+// delay has started by now. others contains the listings of all the payee's identifiers, in any state. Among the
+// listings that may share l's source, the earliest start applies.
 func DelayEnd(l *Listing, others []*Standing, now int64) int64 {
 	from := l.DelayFrom
 	if from == 0 || from > now {
@@ -92,9 +92,9 @@ func (m *Measures) AddPrepayments(p Prepayments) {
 	}
 }
 
-// Advice returns the strictest advice of the reasons, with one exception. With delay_settlement and
-// hold_funds the payment goes on. So if the payer needs step_up or limit for a reason of his own,
-// Advice returns that, and only [Measures.Settlement] has the advice for the money.
+// Advice returns the strictest advice of the reasons, with one exception. With delay_settlement and hold_funds the
+// payment goes on. So if the payer needs step_up or limit for a reason that concerns the payer, Advice returns that
+// advice, and only [Measures.Settlement] returns the advice for the money.
 func (m *Measures) Advice() Advice {
 	if m.strictest.IsAboutMoney() && (m.payer == StepUp || m.payer == Limit) {
 		return m.payer
@@ -110,5 +110,5 @@ func (m *Measures) Settlement() (advice Advice, until int64) {
 	return m.money, 0
 }
 
-// WarnsPayer reports whether the payer is to get [PayerWarning].
+// WarnsPayer reports whether the payer should be shown [PayerWarning].
 func (m *Measures) WarnsPayer() bool { return m.prepayments.WarnsPayer }

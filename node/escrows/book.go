@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// book has the escrows and orders that follow from the stored events and the holds. A state or view in it is replaced
-// and never changed, so a caller can use it without the lock.
+// book is the in-memory state of escrows and orders, computed from the stored events and the holds. Its states and
+// views are immutable, so a caller can keep using them without the lock.
 type book struct {
 	holds Holds
 	// firstCursor is random. So a cursor of another node, or from before a restart, is recognised.
@@ -48,8 +48,8 @@ type storedOrder struct {
 	state  *escrow.Order // nil if it is in no escrow
 }
 
-// cursorBits is the number of bits of a cursor that count changes. With the 20 random bits above them, a cursor is
-// exact in every JSON reader.
+// cursorBits is the number of bits of a cursor that count changes. Together with the 20 random bits above them, a
+// cursor fits a float64, so every JSON parser reads it exactly.
 const cursorBits = 32
 
 func newBook(holds Holds) *book {
@@ -149,7 +149,7 @@ func (b *book) lock() {
 	}
 }
 
-// update makes readers that wait see the orders whose holds have changed.
+// update recomputes the orders whose holds have changed, and wakes waiting readers.
 func (b *book) update() {
 	b.lock()
 	defer b.mu.Unlock()
@@ -190,9 +190,9 @@ func (b *book) computeOrder(number string) {
 	}
 }
 
-// The caller of the following methods has locked the book.
+// The following methods require the book to be locked.
 
-// lastAt returns the time after which a new event must be: that of the last event of its escrow and of its order.
+// lastAt returns the time of the latest event of e's escrow and order. e must get a later time.
 func (b *book) lastAt(e *escrow.Event) (at int64) {
 	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
 		at = stored.lastAt

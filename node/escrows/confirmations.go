@@ -23,7 +23,7 @@ import (
 )
 
 // A confirmation waits at the buyer's institution until a node of the acquirer has answered it. Each node of the
-// buyer's institution sends it meanwhile, so it arrives even if the node that has taken it is gone.
+// buyer's institution sends it meanwhile, so it arrives even if the node that first stored it is down.
 
 // retryDelay is the pause after an acquirer has not answered.
 const retryDelay = 3 * time.Second
@@ -31,8 +31,8 @@ const retryDelay = 3 * time.Second
 // confirmationID returns the id of a confirmation's record. An order number has no spaces.
 func confirmationID(partner, order string) string { return partner + " " + order }
 
-// signedHash returns the hash that a node signs. No message about a hold begins with a zero byte, so one cannot pass
-// for the other.
+// signedHash returns the hash that a node signs. No message about a hold begins with a zero byte, so a signed
+// confirmation cannot be mistaken for one.
 func signedHash(message []byte) ledger.Hash {
 	return sha256.Sum256(append([]byte("\x00risknet delivery\n"), message...))
 }
@@ -90,7 +90,7 @@ func (s *Service) findAcquirer(written string) (string, error) {
 	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", written, listNames(names)))
 }
 
-// ConfirmDeliveries stores that customers of the institution have got their orders, and informs the acquirer.
+// ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.
 func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliveriesRequest) (*apiv1.ListConfirmationsResponse, error) {
 	acquirer, err := s.findAcquirer(req.Partner)
 	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.validateLive()); err != nil {
@@ -113,7 +113,7 @@ func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliv
 	}
 	sendCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_ = s.send(sendCtx, acquirer, ids) // the answer shows that they wait, and Run sends them again
+	_ = s.send(sendCtx, acquirer, ids) // on failure they stay waiting, and Run sends them again
 	response := &apiv1.ListConfirmationsResponse{}
 	for _, id := range ids {
 		if c := s.confirmation(id); c != nil {

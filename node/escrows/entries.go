@@ -36,8 +36,8 @@ func (s *Service) updateEntries() error {
 	return errors.Join(errs...)
 }
 
-// setTask makes an entry open while its task exists, and closes it afterwards. If a person closes the entry although
-// the task exists, it is opened again a day later.
+// setTask keeps an inbox entry open while its task exists, and closes it afterwards. If a person closes the entry too
+// early, it is reopened a day later. It is reopened at once if the task grows or is a pending decision.
 func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *apiv1.InboxEntry) error {
 	id := prefix + v.Id
 	old := s.Inbox.Get(id)
@@ -45,7 +45,7 @@ func (s *Service) setTask(prefix string, v *apiv1.Escrow, exists bool, task *api
 		return s.closeEntry(old)
 	}
 	now := s.now()
-	// closeEntry sets SinceMs to zero, so it differs from a person who closes the entry.
+	// closeEntry resets SinceMs. A person who closes the entry does not, so the two cases can be told apart.
 	isNewTask := old.GetSinceMs() == 0 || old.DueMs != task.DueMs
 	isOverdue := task.DueMs != 0 && now >= task.DueMs
 	needsAction := isNewTask || old.State == inbox.Done && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
@@ -95,16 +95,17 @@ func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 // candidate is a watched merchant that is listed.
 type candidate struct {
 	token *apiv1.AskedToken
-	// judgedAt is when its listings were last read; zero if they have changed since.
-	judgedAt int64
-	code     uint32 // the risk type if its listings permit an escrow, else zero
+	// evaluatedAt is when its listings were last read; zero if they have changed since.
+	evaluatedAt int64
+	code        uint32 // the risk type if its listings permit an escrow, else zero
 }
 
-// judgeInterval is how often the listings of a candidate are read again, because they also change with time.
-const judgeInterval = time.Minute
+// evaluationInterval is how often the listings of a candidate are read again, because they also change with time.
+const evaluationInterval = time.Minute
 
-// updatePossibleEntries points to an escrow when the listings of a watched merchant begin to permit one. The inbox
-// changes the merchant's own entry with each new listing, so only changed entries need to be read.
+// updatePossibleEntries creates an inbox entry that suggests an escrow when the listings of a watched merchant begin
+// to permit one. The inbox changes the merchant's own entry with each new listing, so only changed entries need to be
+// read.
 func (s *Service) updatePossibleEntries() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.Most, nil)
 	for _, e := range changed {
@@ -122,12 +123,12 @@ func (s *Service) updatePossibleEntries() error {
 
 func (s *Service) updatePossibleEntry(id string, c *candidate) error {
 	tokens, now := []*apiv1.AskedToken{c.token}, s.now()
-	if now-c.judgedAt >= judgeInterval.Milliseconds() || now < c.judgedAt {
+	if now-c.evaluatedAt >= evaluationInterval.Milliseconds() || now < c.evaluatedAt {
 		listings, _, err := s.Merchants.Listings(tokens, now)
 		if err != nil {
 			return err
 		}
-		if c.judgedAt, c.code = now, 0; listings.PermitEscrow() {
+		if c.evaluatedAt, c.code = now, 0; listings.PermitEscrow() {
 			c.code = listings.Code()
 		}
 	}

@@ -89,7 +89,8 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 		if slices.ContainsFunc(event.Tokens, func(t *apiv1.AskedToken) bool { return state.HasEpoch(t.Epoch) }) {
 			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: is not the merchant of this escrow; check its number")
 		}
-		// The old key is closed, so nothing shows that it is the same merchant. A typing error would end the escrow.
+		// The old token key is closed, so the tokens cannot prove that this is the same merchant. Check the listings
+		// instead, because a mistyped number would otherwise end the escrow.
 		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
 			return nil, err

@@ -27,7 +27,8 @@ func (s *Service) followListings() error {
 	return errors.Join(errs...)
 }
 
-// followEscrow does the same for one escrow, so that a call does not act on an escrow whose listing has just ended.
+// followEscrow is like followListings for a single escrow, so that a call does not act on an escrow whose listing has
+// just ended.
 func (s *Service) followEscrow(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)
@@ -74,8 +75,8 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	case listings.AreSuspended() && !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
 	case s.needsMerchant(state):
-		// A reporter moves its listing to a new token by withdrawing it under the old one. The inbox asks for the
-		// merchant, and this is decided when the new token is known.
+		// A reporter moves its listing to a new token by withdrawing it under the old one. So wait until a person,
+		// prompted by the inbox, has entered the merchant again and the new token is known.
 		return nil, nil
 	case listings.AreSuspended():
 		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
@@ -87,7 +88,7 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	return event, nil
 }
 
-// saveHoldEvents stores that money of orders went back to their buyers under holds.
+// saveHoldEvents stores the events for money that went back to buyers under holds.
 func (s *Service) saveHoldEvents() error {
 	return s.change(func() (events []*escrow.Event, err error) {
 		for number := range s.book.unsaved {
@@ -118,7 +119,7 @@ func (s *Service) expiredRecords() (ids []string) {
 		}
 		isExpired[id] = true
 		for _, o := range stored.orders {
-			// Without a state, a crash has interrupted the deletion.
+			// A missing state means that a crash interrupted an earlier deletion.
 			isExpired[id] = isExpired[id] && (o.Open == 0 || stored.state == nil)
 		}
 		if !isExpired[id] {

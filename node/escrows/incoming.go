@@ -28,7 +28,8 @@ func (s *Service) FindCustomerOrders(ctx context.Context, req *apiv1.ListCustome
 	return s.customerOrders(ctx, s.Caller(ctx).Institution, req.After), nil
 }
 
-// customerOrders leaves out everything that the buyer's institution does not need, such as the escrow of an order.
+// customerOrders returns a page of the open orders paid by an institution's customers. It omits everything that the
+// buyer's institution does not need, such as the escrow of an order.
 func (s *Service) customerOrders(ctx context.Context, institution, after string) *apiv1.ListCustomerOrdersResponse {
 	s.events.Refresh(ctx)
 	s.book.lock()
@@ -48,7 +49,7 @@ func (s *Service) SendConfirmations(ctx context.Context, req *apiv1.SendConfirma
 }
 
 // acceptConfirmations answers in the same way for an order that does not exist and for an order of another
-// institution's customer. So nobody learns of such an order.
+// institution's customer. So the caller cannot find out whether such an order exists.
 func (s *Service) acceptConfirmations(ctx context.Context, from string, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
 	numbers, err := s.verifyConfirmations(from, req.Confirmations)
 	if err != nil {
@@ -78,8 +79,8 @@ func (s *Service) acceptConfirmations(ctx context.Context, from string, req *api
 	return response, nil
 }
 
-// verifyConfirmations refuses confirmations unless a node of the calling institution has signed each for this one. It
-// returns the numbers of their orders.
+// verifyConfirmations verifies that each confirmation is signed by a node of the calling institution and addressed to
+// this institution. It returns the order numbers.
 func (s *Service) verifyConfirmations(from string, list []*apiv1.SignedConfirmation) (numbers []string, err error) {
 	if len(list) > escrow.MaxConfirmationsPerCall {
 		return nil, status.Errorf(codes.InvalidArgument, "confirmations: %d are given; at most %d are allowed at a time", len(list), escrow.MaxConfirmationsPerCall)

@@ -20,11 +20,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Merchants has what the network knows about merchants. [Network] implements it.
+// Merchants looks up the tokens and listings of merchants. [Network] implements it.
 type Merchants interface {
 	// Identify returns the tokens of the merchant that a caller names, and the code of its acquirer as written.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
-	// Listings returns the listings of tokens, and the size of the ledger from which they follow.
+	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
 	// Position returns the size of the ledger, and the number of the token key with which new listings are made.
 	Position() (ledgerSize uint64, newestEpoch uint32)
@@ -46,7 +46,8 @@ type Network struct {
 	Checks  Checks
 }
 
-// maxTokens limits the tokens of a merchant in a request. It has one for each token key and each name of its acquirer.
+// maxTokens limits the tokens of a merchant in a request. A merchant has one token for each token key and each name
+// of its acquirer.
 const maxTokens = 128
 
 func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
@@ -130,8 +131,8 @@ func (n *Network) Code(acquirer string) string {
 }
 
 // identify returns an event with the tokens of one of the institution's own merchants. The directory of institution
-// codes does not say who runs a node. So a merchant is known to be another acquirer's only if its code is the name of
-// another institution, or stands beside that name in the directory.
+// codes does not record which institutions run nodes. So identify rejects a merchant only if the directory maps its
+// acquirer and another institution with a node to the same code.
 func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
 	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
 	if err != nil {

@@ -107,7 +107,8 @@ type Service struct {
 // Open reads the escrows and confirmations in the node's data directory.
 func Open(e *env.Env, records *shared.Store, parts Dependencies) (s *Service, err error) {
 	s = &Service{Env: e, Dependencies: parts, book: newBook(parts.Holds), candidates: map[string]*candidate{}}
-	// maxOrders and the limits of package escrow are the real limits, because a payment must never be refused for space.
+	// These limits are deliberately too high to reach, because recording a payment must never fail for lack of space.
+	// maxOrders and the limits in package escrow bound the real size.
 	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, RemovedRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
 		return nil, err
 	}
@@ -212,7 +213,7 @@ func (s *Service) institutions() ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// findName returns the name of a list that a person has written in any letter case, or an empty string.
+// findName returns the element of names that equals written, ignoring case, or "" if there is none.
 func findName(names []string, written string) string {
 	if slices.Contains(names, written) {
 		return written
@@ -232,10 +233,10 @@ func isPersonal(text string) bool {
 	return len(found) == 1 && found[0].From == 0 && found[0].To == len(text) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind)
 }
 
-// validateOrderNumbers refuses too many orders, an order that is named twice, and texts that are no order numbers.
-func validateOrderNumbers(orders []string, most int) error {
-	if len(orders) == 0 || len(orders) > most {
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: %d are given; give from 1 to %d at a time", len(orders), most))
+// validateOrderNumbers refuses too many orders, an order that is named twice, and malformed order numbers.
+func validateOrderNumbers(orders []string, maxCount int) error {
+	if len(orders) == 0 || len(orders) > maxCount {
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: %d are given; give from 1 to %d at a time", len(orders), maxCount))
 	}
 	isSeen := make(map[string]bool, len(orders))
 	for _, order := range orders {

@@ -21,8 +21,8 @@ const (
 	maxLinksPerCall  = 256
 )
 
-// needsDelivery reports whether a question is sent to the hub. A yes is sent until the hub has decided, because the
-// hub's response has its refusal. A no is sent only if it takes back a yes.
+// needsDelivery reports whether the answer to a question must be sent to the hub. A "yes" is sent repeatedly until
+// the hub decides, because a refusal arrives only in the hub's response. A "no" is sent only if it retracts a "yes".
 func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
 }
@@ -93,8 +93,9 @@ func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.Lin
 	return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, answers)
 }
 
-// findHub returns a node of the hub. The ledger does not name them, so findHub sends an empty call to the nodes
-// of all other institutions. If two institutions claim to be the hub, neither gets an answer.
+// findHub returns a node of the hub. The ledger does not record which nodes belong to the hub, so findHub sends an
+// empty call to the nodes of all other institutions. If two institutions claim to be the hub, it returns an error, so
+// that no answers are sent to either.
 func (k *Keeper) findHub(ctx context.Context) (hub *risk.PutNode, err error) {
 	nodes, err := k.OtherNodes()
 	if err != nil {

@@ -1,6 +1,7 @@
-// Package links finds merchants that have moved to this institution from another acquirer. If the credit
-// code of a merchant belongs to a case, and its number does not, the institution is asked whether the number
-// belongs to the case. A yes goes to the hub, which enters the link into the ledger; see [risk.LinkOrigin].
+// Package links finds merchants that have moved to this institution from another acquirer. Such a merchant has a new
+// merchant number, but the same credit code (its company registration number). If a reported case contains the credit
+// code but not the number, the institution is asked whether the number belongs to the case. A "yes" goes to the hub,
+// which enters the link into the ledger; see [risk.LinkOrigin].
 //
 //   - keeper.go: the parts of the feature, and its background work
 //   - merchants.go: the institution's merchants with their credit codes
@@ -41,7 +42,7 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error
 }
 
-// Keeper has the questions of an institution and, at the hub, the requests of acquirers.
+// Keeper manages the institution's questions and, at the hub, the requests of acquirers.
 type Keeper struct {
 	apiv1.UnimplementedLinksServer
 	apiv1.UnimplementedLinkNodesServer
@@ -67,8 +68,8 @@ const (
 	updateInterval = time.Minute
 	// searchInterval is the longest time between two searches of all merchants.
 	searchInterval = time.Hour
-	// After its work, Run pauses for pauseFactor times as long, and for minPause at least. So an import that
-	// changes listings for an hour takes little time from checks.
+	// After each round, Run pauses for pauseFactor times the round's duration, within minPause and updateInterval.
+	// This keeps a long import of listings from slowing down checks.
 	pauseFactor, minPause = 10, 100 * time.Millisecond
 )
 

@@ -30,7 +30,8 @@ type merchant struct {
 }
 
 const (
-	// A record has a part of the watched merchants, or one merchant from a check. These are the prefixes of the ids.
+	// These are the prefixes of record ids. A record contains either a batch of watched merchants, or one merchant
+	// from an onboarding check.
 	watchedPrefix, onboardedPrefix = "watched/", "onboarded/"
 
 	merchantBytes      = 4 + 16 + 16 + 1 // without the acquirer's code
@@ -51,7 +52,7 @@ func (m *merchant) setAcquirer(code string) {
 
 func (m *merchant) acquirerCode() string { return string(m.acquirer[:m.acquirerBytes]) }
 
-// normaliseAcquirer returns the normal form of an acquirer's code. It is empty if the text is no code.
+// normaliseAcquirer returns the normal form of an acquirer's code. It is empty if text is not a valid code.
 func normaliseAcquirer(text string) string {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, text)
 	if err != nil {
@@ -110,7 +111,7 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	var m merchant
 	m.setAcquirer(serving.AcquirerAsWritten(q, number))
 	for _, code := range q.Subjects[company].Asked {
-		numbers := q.Subjects[number].Asked // of each epoch, the first has the form in which numbers are listed
+		numbers := q.Subjects[number].Asked // each epoch's first token is the form used in listings
 		at := slices.IndexFunc(numbers, func(a risk.Asked) bool { return a.Epoch == code.Epoch && a.Kind == risk.KindMerchant })
 		if at < 0 || code.Kind != risk.KindCompany {
 			continue

@@ -15,7 +15,7 @@ import (
 )
 
 // maxOpenQuestions limits the questions that wait for an answer, so that a wrong import cannot fill the inbox.
-// Further questions are made by a later search.
+// Further questions are created by a later search.
 const maxOpenQuestions = 1_000
 
 // listings reads the listings of one view.
@@ -156,7 +156,7 @@ func (k *Keeper) ask(questions []*apiv1.MerchantLink) error {
 	return nil
 }
 
-// updateLinks makes all questions and requests follow the listings. The caller has locked k.mu.
+// updateLinks updates all questions and requests to match the current listings. The caller has locked k.mu.
 func (k *Keeper) updateLinks() error {
 	for _, link := range k.selectLinks(nil) {
 		if err := k.updateLink(link); err != nil {

@@ -72,12 +72,14 @@ func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (list []*ap
 	return list
 }
 
-// changeOrigin says who makes a change. A change that each node makes does not replace a later change by one node.
+// changeOrigin distinguishes a change that every node computes independently from a change made at a single node. The
+// first kind never overwrites a later change of the second kind.
 type changeOrigin bool
 
 const byEachNode, byThisNode changeOrigin = true, false
 
-// save saves a link, and updates its entry. After a crash between these steps, [Keeper.repairEntry] does the second.
+// save saves a link, and updates its entry. After a crash between these steps, [Keeper.repairEntry] updates the
+// entry.
 func (k *Keeper) save(link *apiv1.MerchantLink, origin changeOrigin) error {
 	link.Version++
 	data, err := link.MarshalVT()
@@ -90,7 +92,7 @@ func (k *Keeper) save(link *apiv1.MerchantLink, origin changeOrigin) error {
 	return k.putEntry(link, needsPerson(link))
 }
 
-// needsPerson reports whether the entry of a link is open when the link gets its state.
+// needsPerson reports whether the link's state requires an open inbox entry.
 func needsPerson(link *apiv1.MerchantLink) bool {
 	if link.Institution != "" {
 		return link.State == stateYes

@@ -21,11 +21,10 @@ import (
 // node needs about three times as much memory for them.
 const MostBytes = 128 << 20
 
-// Hash names a message: the SHA-256 of its encoded bytes.
+// Hash identifies a message. It is the SHA-256 of its encoded bytes.
 type Hash = [sha256.Size]byte
 
-// Box is an open file with the messages between an institution and its partners. Any number of goroutines
-// can use it.
+// Box is an open file with the messages between an institution and its partners. It is safe for concurrent use.
 type Box struct {
 	path string
 	now  func() time.Time
@@ -40,7 +39,7 @@ type Box struct {
 	byCursor    []*storedMessage        // ordered by cursor; has replaced and deleted messages, too
 	bytes       map[string]int          // of messages and receipts, by sender
 	cursor      uint64                  // number of the last change
-	incarnation uint64                  // number of the data in which the node runs now
+	incarnation uint64                  // of the node's current data; see Open
 	isDamaged   bool                    // the file was damaged when it was opened
 
 	hasDeletedAcceptances bool // by Open, because the node's data was old or damaged
@@ -52,8 +51,7 @@ type Box struct {
 	changed          chan struct{} // closed with the next change
 }
 
-// thread has the messages about one hold (money of an order that is not paid out yet), one warning about
-// orders, or one acceptance (a limit up to which a partner's holds need no decision by a person).
+// thread holds the messages about one hold, warning or acceptance; see [Thread].
 type thread struct {
 	subjectID  string
 	orders     []string          // orders under which Box.orders has the thread
@@ -74,10 +72,9 @@ type storedMessage struct {
 	cursor  uint64
 }
 
-// Open reads the file, or creates it if there is none. incarnation is the number of the node's data: a node
-// that begins again without data gets the next number. If it differs from the number in the file, the
-// node's data was old or damaged. Open then deletes all acceptances. An acceptance allows holds of a
-// partner without a decision by a person, and may have been withdrawn since.
+// Open reads the file, or creates it if there is none. incarnation increases each time the node's data is rebuilt. If
+// it differs from the number in the file, the node's data was old or damaged. Open then deletes all acceptances. An
+// acceptance allows holds of a partner without a decision by a person, and may have been withdrawn since.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
@@ -101,7 +98,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	for _, t := range b.threads {
 		t.updateState(openedAt)
 		if last := t.list[len(t.list)-1]; !t.changedByTime() {
-			t.updateState(last.AtMs) // the first Tick reports the changes that time has made since
+			t.updateState(last.AtMs) // the first Tick reports deadlines that have passed since
 		}
 	}
 	if err == nil {
@@ -110,7 +107,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	if err != nil {
 		return nil, fmt.Errorf("messages: %w", err)
 	}
-	b.compactedAt = time.Time{} // so the first Tick compacts the file if it deletes any
+	b.compactedAt = time.Time{} // lets the first Tick compact the file after deletions
 	return b, nil
 }
 
@@ -176,7 +173,6 @@ func (b *Box) indexByGroup(t *thread, group string) {
 	}
 }
 
-// decodeMessage decodes a message.
 func decodeMessage(k *apiv1.KeptMessage) (*storedMessage, error) {
 	m := &apiv1.PartnerMessage{}
 	encoded := k.GetSigned().GetMessage()
@@ -193,9 +189,9 @@ func (b *Box) addMessage(stored *storedMessage) *thread {
 		t = &thread{subjectID: stored.message.About}
 		b.threads[t.subjectID] = t
 	}
-	if former := b.byHash[stored.hash]; former != nil {
-		b.bytes[stored.message.From] -= former.SizeVT()
-		t.messages = slices.DeleteFunc(t.messages, func(k *storedMessage) bool { return k == former })
+	if previous := b.byHash[stored.hash]; previous != nil {
+		b.bytes[stored.message.From] -= previous.SizeVT()
+		t.messages = slices.DeleteFunc(t.messages, func(k *storedMessage) bool { return k == previous })
 	}
 	t.messages = append(t.messages, stored)
 	slices.SortFunc(t.messages, func(a, b *storedMessage) int { return partner.Compare(a.message, b.message) })
@@ -246,8 +242,8 @@ func (t *thread) isOver(now int64) bool {
 	return t.endedAt != 0 && t.endedAt+partner.Keep.Milliseconds() < now
 }
 
-// Put stores messages and receipts, and returns when they are on disk. It ignores known messages. changed
-// has the ids of the holds and warnings that have changed.
+// Put stores messages and receipts, and returns when they are on disk. It skips a message that is already stored,
+// unless the new copy adds a receipt. changed lists the ids of the holds and warnings that have changed.
 func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 	all := make([]*storedMessage, len(list))
 	for i, k := range list {
@@ -263,7 +259,7 @@ func (b *Box) Put(list ...*apiv1.KeptMessage) (changed []string, err error) {
 		}
 	}
 	for _, stored := range all {
-		if former := b.byHash[stored.hash]; former != nil && (former.Receipt != nil || stored.Receipt == nil) {
+		if previous := b.byHash[stored.hash]; previous != nil && (previous.Receipt != nil || stored.Receipt == nil) {
 			continue
 		}
 		stored.cursor = b.cursor + 1
@@ -307,15 +303,15 @@ func (b *Box) notifyReaders() {
 // compactInterval is the longest time for which deleted messages stay in the file.
 const compactInterval = time.Hour
 
-// Tick applies changes that come with time: holds end, and threads that ended long ago are deleted if the
-// clock is known to be right. It returns the ids of the holds and warnings that have changed.
+// Tick applies deadlines that have passed, such as the end of a hold. If clockIsRight is true, it also deletes
+// threads that ended long ago. It returns the ids of the holds and warnings that have changed.
 func (b *Box) Tick(clockIsRight bool) (changed []string, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
 	for subjectID, t := range b.threads {
-		if former := t.state; t.stateAt > now.UnixMilli() { // the clock was ahead
-			if t.updateState(now.UnixMilli()); t.state != former {
+		if previous := t.state; t.stateAt > now.UnixMilli() { // the clock was ahead
+			if t.updateState(now.UnixMilli()); t.state != previous {
 				t.nextChange = now.UnixMilli()
 			}
 		}
@@ -384,7 +380,7 @@ func (b *Box) records() iter.Seq[[]byte] {
 	}
 }
 
-// Close ends the use of the file.
+// Close closes the file. The box may be nil.
 func (b *Box) Close() error {
 	if b == nil {
 		return nil

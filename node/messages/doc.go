@@ -3,7 +3,7 @@
 // orders that look fraudulent). Each message is kept with its receipt until [partner.Keep] after the end of
 // its hold or warning.
 //
-// Changes are numbered. The number is called a cursor. A hold or warning has the cursor of its last change,
-// even if only time has changed it. So a reader that continues after its last cursor misses nothing. The
-// file has records (apiv1.MessageRecord) in the format of package recordfile.
+// Each change gets a sequence number, called a cursor. A hold or warning carries the cursor of its last change,
+// including changes caused by a deadline. So a reader that resumes after its last cursor misses nothing. The file
+// contains apiv1.MessageRecord values in the format of package recordfile.
 package messages

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Thread has the messages about one hold (money of an order that is not paid out yet), one warning or one
-// acceptance (a limit up to which a partner's holds need no person).
+// Thread holds the messages about one hold, warning or acceptance. A hold stops the payout of an order's money. An
+// acceptance allows a partner's holds in advance, up to a limit.
 type Thread struct {
 	About    string
 	Cursor   uint64
@@ -167,9 +167,10 @@ func (b *Box) Signed(hash Hash) *apiv1.SignedMessage {
 	return nil
 }
 
-// Copy returns messages that have come or got a receipt after a cursor, ordered by cursor. next is the
-// cursor from which to continue. If a partner is given, Copy returns only messages between the two
-// institutions. It leaves out threads that are due for deletion, so that no node gets them back.
+// Copy returns up to limit messages that were stored or got their receipt after the given cursor, ordered by cursor.
+// If about is not empty, it returns only messages of that thread. next is the cursor from which to continue. If a
+// partner is given, Copy returns only messages between the two institutions. It leaves out threads that are due for
+// deletion, so that no node gets them back.
 func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -192,8 +193,8 @@ func (b *Box) Copy(after uint64, limit int, partner, about string) (list []*apiv
 	return list, b.cursor, false
 }
 
-// Load returns how many holds and how many warnings of a partner wait for an answer, how many bytes the partner's
-// messages have, and how many bytes the messages of all partners have.
+// Load returns the number of unanswered holds and warnings from one partner, the size of that partner's messages in
+// bytes, and the total size of all partners' messages.
 func (b *Box) Load(from, institution string) (holds, warnings, bytes, total int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -214,9 +215,8 @@ func (b *Box) Load(from, institution string) (holds, warnings, bytes, total int)
 	return holds, warnings, b.bytes[from], total
 }
 
-// Waiting returns since when the oldest hold has waited for this institution's answer, and since
-// when the oldest message of this institution has waited for a receipt. Zero means that there is no
-// such hold or message.
+// Waiting returns two times in Unix milliseconds. asked is the time of the oldest hold request that the institution
+// has not answered. undelivered is the time of its oldest message without a receipt. Each is zero if there is none.
 func (b *Box) Waiting(institution string) (asked, undelivered int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,9 +8,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// byAcceptance is the author of a permission that the node has given by itself because of an acceptance.
-// With an acceptance, the institution allows holds of a partner in advance, up to a limit. A hold is money
-// of an order that is not paid out yet.
+// byAcceptance is the author recorded for a permission that the node grants automatically. An acceptance allows a
+// partner's holds in advance, up to a limit. A hold stops the payout of an order's money.
 const byAcceptance = "acceptance"
 
 // allowWithoutPerson prepares the permission for a new hold that needs no person. The permission is stored together

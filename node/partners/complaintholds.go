@@ -15,25 +15,25 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Complaints has the complaints of the replicated state, and their listings. The store implements it.
+// Complaints reads complaints from the replicated state. The store implements it.
 type Complaints interface {
 	Head() risk.Head
 	Complaint(risk.ID) (c *risk.Complaint, words [][]byte, err error)
 	Complaints(context.Context, func(*risk.Complaint)) error
 }
 
-// complaintWindow is the time after the end of a complaint in which its holds can be found. After that, the token of a
-// wrong listing is destroyed.
+// complaintWindow is how long a complaint's holds can still be found after the complaint ends. After that, the token
+// of a wrong listing is destroyed.
 const complaintWindow = risk.TokenDays * 24 * time.Hour
 
-// complaintHolds has the institution's requests that a complaint concerns. They were open when the complaint ended the
-// listing of a merchant, so a request that a person has made afterwards is never among them.
+// complaintHolds lists this institution's hold requests that are affected by a complaint. It includes only requests
+// that were open when the complaint ended the merchant's listing, never later ones.
 type complaintHolds struct {
 	merchant  *apiv1.AskedToken
 	code      uint32        // of the listing
 	conceded  []*apiv1.Hold // the node withdraws them, or has done so
-	kept      []*apiv1.Hold // like conceded, but they have a reference of police or a court
-	unmatched []*apiv1.Hold // they have the code of the listing, and no merchant that can be compared
+	kept      []*apiv1.Hold // not withdrawn, because of a police or court order
+	unmatched []*apiv1.Hold // same risk code, but the merchant cannot be compared
 	doubted   []*apiv1.Hold // on the merchant's orders, if this institution has not lost the complaint
 }
 
@@ -57,21 +57,22 @@ func (s *Service) freedMerchants(c *risk.Complaint) (list []*risk.Standing, err 
 		}
 	}
 	for _, id := range ids {
-		one, err := s.Listing(id)
+		standing, err := s.Listing(id)
 		if err != nil {
 			return nil, err
 		}
-		if one != nil && one.Listing.Item.Kind == risk.KindMerchant && one.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
-			list = append(list, one)
+		if standing != nil && standing.Listing.Item.Kind == risk.KindMerchant && standing.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
+			list = append(list, standing)
 		}
 	}
 	return list, nil
 }
 
-// requestsOpenAt returns the present state of the institution's requests that were open at a time. If a request names no
-// merchant, as those of older releases, it gets the merchant of the stored answers.
+// requestsOpenAt returns the present state of the institution's requests that were open at a time. Requests from
+// older releases contain no merchant. For any request without one, the merchant is taken from the stored check
+// answers.
 func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, error) {
-	var holds, unnamed []*apiv1.Hold
+	var holds, withoutMerchant []*apiv1.Hold
 	var orders []string
 	for _, t := range s.box.Behind(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == s.Institution() && first.AtMs <= at
@@ -84,12 +85,12 @@ func (s *Service) requestsOpenAt(ctx context.Context, at int64) ([]*apiv1.Hold, 
 			continue
 		}
 		if holds = append(holds, h); len(h.MerchantTokens) == 0 {
-			unnamed, orders = append(unnamed, h), append(orders, h.Order)
+			withoutMerchant, orders = append(withoutMerchant, h), append(orders, h.Order)
 		}
 	}
 	merchants, err := s.findMerchants(ctx, orders)
 	for i := range merchants {
-		unnamed[i].MerchantTokens = merchants[i]
+		withoutMerchant[i].MerchantTokens = merchants[i]
 	}
 	return holds, err
 }

@@ -14,19 +14,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If an institution loses a complaint about a merchant, its nodes withdraw the holds that rest on the same report. Which
-// holds these are follows from the ledger and the messages alone. So any node of the institution can do it, also after a
-// restart, and nothing has to be saved.
+// If an institution loses a complaint about a merchant, its nodes withdraw the holds that are based on the same
+// report. The ledger and the messages are enough to find these holds. So any node of the institution can withdraw
+// them, even after a restart, and nothing has to be saved.
 //
 // The withdrawal is the same message that a person sends. It names neither the complaint nor the listing, and has its own
 // time, because the partner must not get a proof of the institution's reporting id.
 
-// turnLength is the time that each node of the institution has for withdrawing holds, before the next node does it. The
+// turnLength is how long each node of the institution has to withdraw the holds before the next node takes over. The
 // nodes take turns, so that the partner gets each withdrawal once. The first turn is left to the command that has
 // conceded the complaint.
 const turnLength = 3 * time.Second
 
-// complaintScan is the progress of followComplaints, which alone uses it.
+// complaintScan is the private state of followComplaints.
 type complaintScan struct {
 	size     uint64  // of the ledger at the last scan
 	reporter risk.ID // the institution's reporter id at the last scan
@@ -64,7 +64,8 @@ func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) err
 	return errors.Join(errs...)
 }
 
-// scanComplaints reads all complaints if the ledger has grown. It pauses so that this takes at most a twentieth of the time.
+// scanComplaints reads all complaints if the ledger has grown. Scans are spaced out so that they use at most 5% of
+// the time.
 func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error {
 	size, start, now := s.Complaints.Head().Size, time.Now(), s.Now().UnixMilli()
 	if size == scan.size || start.Before(scan.nextScan) {
@@ -82,8 +83,8 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 	return err
 }
 
-// isOwnTurn reports whether the nodes of the institution with lower ids have had their turn. A node that
-// seems to be down keeps its turn, because nodes that start together take each other for down.
+// isOwnTurn reports whether the nodes of the institution with lower ids have had their turn. A node that seems to be
+// down keeps its turn, because nodes that start together each consider the others to be down.
 func (s *Service) isOwnTurn(since time.Time) bool {
 	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
 	earlier := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
@@ -107,7 +108,7 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: found.conceded, Kept: found.kept, Unmatched: found.unmatched}, nil
 }
 
-// handleComplaint withdraws the holds of a lost complaint, and makes the entries about the holds that a complaint concerns.
+// handleComplaint withdraws the holds of a lost complaint, and creates inbox entries for all affected holds.
 func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (complaintHolds, error) {
 	found, err := s.findComplaintHolds(ctx, c)
 	if err != nil {

@@ -29,9 +29,8 @@ type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
 	readToEnd map[risk.ID]bool // nodes that were read to the end
-	// changed has holds (money of an order that is not paid out yet) and warnings that may have duplicates.
-	// They are examined after the node was read to the end, because a later page may have more messages
-	// about them.
+	// changed lists, by node, the holds and warnings that may have duplicates. They are examined after the node was
+	// read to the end, because a later page may have more messages about them.
 	changed map[risk.ID][]string
 }
 
@@ -152,7 +151,7 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.PutNode) boo
 	return nil
 }
 
-// copyNode copies the messages that a node has got since the last call.
+// copyNode copies the messages that a node has stored since the last call.
 func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
 	conn, err := s.Dial(from)
 	if err != nil {

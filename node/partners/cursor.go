@@ -1,12 +1,11 @@
 package partners
 
-// A cursor is the number of a change of a hold (money of an order that is not paid out yet) or of a
-// warning. Each node numbers the changes by itself, and the last bits of a cursor identify the node. If a
-// program continues at another node of the institution, it reads everything there from the beginning, and
-// misses nothing.
+// A cursor is the sequence number of a change to a hold or warning. Each node numbers its changes independently, so
+// the low cursorNodeBits bits identify the node. A client that switches to another node of the institution then
+// starts from the beginning and misses nothing.
 const cursorNodeBits = 12
 
-// cursorNode returns the last bits of all cursors of this node.
+// cursorNode returns the low bits of all cursors of this node.
 func (s *Service) cursorNode() uint64 {
 	return (uint64(s.ID[0])<<8 | uint64(s.ID[1])) % (1 << cursorNodeBits)
 }
@@ -20,7 +19,7 @@ func (s *Service) positionOf(cursor uint64) uint64 {
 		return 0
 	}
 	position := cursor >> cursorNodeBits
-	if position > s.box.Last() { // a cursor of another node with the same last bits
+	if position > s.box.Last() { // a cursor of another node with the same low bits
 		return 0
 	}
 	return position

@@ -93,9 +93,9 @@ func (attempts *failedAttempts) record(target string, now time.Time, err error) 
 	}
 }
 
-// sentMessages records which messages of this institution were sent to partners, with or without success.
-// Once a second, all waiting messages are sent again. In between, only new messages are sent, so that many
-// waiting messages do not slow down a program that asks for many holds.
+// sentMessages tracks which of this institution's messages have had a delivery attempt. Once a second, all waiting
+// messages are sent again. In between, only new messages are sent, so that many waiting messages do not slow down a
+// program that asks for many holds.
 type sentMessages struct {
 	cursor    uint64
 	allSentAt time.Time // when all waiting messages were last sent

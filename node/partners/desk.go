@@ -109,8 +109,8 @@ type Service struct {
 	sent              sentMessages
 }
 
-// Open reads the messages in the node's data directory. incarnation is the number of that data; see [messages.Open].
-// Partners refuse messages from the future, so e.Now must return the network's time if this node's clock is wrong.
+// Open reads the messages in the node's data directory. For incarnation, see [messages.Open]. Partners refuse
+// messages from the future, so e.Now must return the network's time if this node's clock is wrong.
 func Open(e *env.Env, incarnation uint64, parts Dependencies) (*Service, error) {
 	s := &Service{Env: e, Dependencies: parts, wakeSignal: make(chan struct{}, 1)}
 	var err error
@@ -149,7 +149,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// repeat calls do every second, and when wake has a signal, until the context ends.
+// repeat runs the function do every second and on each signal from wake, until the context ends.
 func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, do func() error) {
 	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
@@ -220,8 +220,8 @@ func maskWords(m *apiv1.PartnerMessage) {
 	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.Whole(strings.TrimSpace(m.Reference))
 }
 
-// validateOrders refuses a missing order, such as null, and personal data in its place, such as a phone number. It
-// accepts card and account numbers, because many order numbers look like them.
+// validateOrders refuses a missing order, such as null, and personal data given as an order number, such as a phone
+// number. It accepts card and account numbers, because many order numbers look like them.
 func validateOrders(orders ...string) error {
 	for _, order := range orders {
 		if serving.IsMissingTransactionID(order) {
@@ -349,7 +349,7 @@ func notFoundError(kind, id string) error {
 		"id: there is no %s %q here; it is deleted %d days after its end", kind, id, int(partner.Keep.Hours()/24)))
 }
 
-// WaitingTimes returns two waiting times: of the oldest hold without this institution's answer, and of this institution's
+// WaitingTimes returns the age of the oldest hold request that this institution has not answered, and the age of its
 // oldest message without a receipt.
 func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
 	waitingSince := func(at int64) time.Duration {

@@ -13,12 +13,11 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// An institution must not ask for the same hold (money of an order that a partner does not pay out yet)
-// twice. This can happen if two colleagues use two nodes that have not copied each other's request yet, or
-// if somebody asks again at another node because the first node has stopped. The nodes find duplicates when
-// they copy messages from each other, and withdraw all of these requests but the oldest. If money is held
-// for one of them already, copying withdraws nothing, because the holder holds no money for the others. In
-// that case, only a node that has just sent a request withdraws it again.
+// An institution must not request the same hold twice. Duplicates can arise if two colleagues use two nodes that have
+// not copied each other's request yet, or if somebody asks again at another node because the first node has stopped.
+// The nodes find duplicates when they copy messages from each other, and withdraw all of these requests but the
+// oldest. If money is held for one of them already, copying withdraws nothing, because the holder holds no money for
+// the others. In that case, only a node that has just sent a request withdraws it again.
 
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {

@@ -11,8 +11,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxEndedAge is how long after its end a hold (money of an order that is not paid out yet) or a warning
-// can still get a new entry in the inbox.
+// maxEndedAge is how long after its end a hold or a warning can still get a new entry in the inbox.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // endedLongAgo reports whether the end of a hold, and any later return of its money, is older than maxEndedAge.
@@ -98,7 +97,7 @@ func holdEntryKind(hold *apiv1.Hold, waitsForPerson bool) (kind string) {
 	return kind
 }
 
-// dueOf returns the deadline that an entry of a kind has for a hold, or 0 if it has none.
+// dueOf returns the deadline of a hold's inbox entry of the given kind, or 0 if it has none.
 func dueOf(hold *apiv1.Hold, kind string) int64 {
 	switch {
 	case kind == "hold_asked", kind == "hold_allowed" && hold.Held == 0:

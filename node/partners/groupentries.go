@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// isInGroupEntry reports whether the entries of its group stand for a hold. A hold that police or a court want for
-// longer has entries of its own.
+// isInGroupEntry reports whether a hold is covered by its group's inbox entries. A hold gets separate entries once
+// police or a court request an extension.
 func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
 
 func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.Hold {
@@ -113,8 +113,8 @@ func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupS
 	}
 }
 
-// updateEndingEntry makes the entry that says that holds end soon, and closes it when none of them does any more. about
-// is the id of the hold or of the group.
+// updateEndingEntry creates the inbox entry that warns of holds ending soon, and closes it when no such hold is left.
+// about is the id of the hold or group.
 func (s *Service) updateEndingEntry(about string, holds []*apiv1.Hold, groupSize int) error {
 	id, now := "ending-"+about, s.Now().UnixMilli()
 	// The holds of a group were placed one after the other. The first notice counts all of them, so that the entry does

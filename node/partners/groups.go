@@ -45,28 +45,28 @@ func (s *Service) readRequests(ctx context.Context, req *apiv1.AskHoldsRequest) 
 	if len(req.Holds) == 0 || len(req.Holds) > partner.MaxGroup {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("每次须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "holds: %d are given; give from 1 to %d at a time", len(req.Holds), partner.MaxGroup))
 	}
-	isNamed := map[[2]string]bool{}
-	for _, one := range req.Holds {
-		m, err := s.readRequest(ctx, one)
+	seen := map[[2]string]bool{}
+	for _, holdRequest := range req.Holds {
+		m, err := s.readRequest(ctx, holdRequest)
 		if err != nil {
 			return nil, err
 		}
-		key := [2]string{m.To, one.Order}
-		if isNamed[key] {
-			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q is named twice; remove one of the two requests", one.Order))
+		key := [2]string{m.To, holdRequest.Order}
+		if seen[key] {
+			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q is named twice; remove one of the two requests", holdRequest.Order))
 		}
-		isNamed[key], requests = true, append(requests, m)
+		seen[key], requests = true, append(requests, m)
 	}
 	return requests, nil
 }
 
-// requestHolds sends requests for holds. In the place of a request that repeats an open one, the result has the open
-// hold. Its other places are nil.
+// requestHolds sends requests for holds. If requests[i] repeats an open request, it is not sent, and open[i] is the
+// existing hold. Otherwise open[i] is nil.
 func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (open []*apiv1.Hold, err error) {
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	open = make([]*apiv1.Hold, len(requests))
-	var fresh []*apiv1.PartnerMessage
+	var newRequests []*apiv1.PartnerMessage
 	for i, m := range requests {
 		if duplicates := s.findSameRequests(m); len(duplicates) > 0 {
 			if open[i], err = s.findHold(duplicates[0].Id); err != nil {
@@ -79,10 +79,10 @@ func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (open []*apiv1.
 		}
 		m.About = newThreadID()
 		s.setTime(m, nil)
-		fresh = append(fresh, m)
+		newRequests = append(newRequests, m)
 	}
-	formGroups(fresh)
-	return open, s.signAndStore(fresh...)
+	formGroups(newRequests)
+	return open, s.signAndStore(newRequests...)
 }
 
 // formGroups puts requests with the same partner, merchant and terms into one group, if there are several of them.
@@ -105,8 +105,9 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 	}
 }
 
-// wasHeldBefore reports whether money of the order was held for an earlier request of the same partner. The holder
-// takes such a request out of its group until it is answered. Otherwise one answer could prolong many holds without anybody noticing.
+// wasHeldBefore reports whether money of the order was held for another request of the same partner. If so, the
+// holder removes this request from its group until it is answered. Otherwise one answer could prolong many holds
+// without anybody noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
 	for _, t := range s.box.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About

@@ -264,8 +264,8 @@ func isRepeated(h *partner.Holding, list []partner.Message, m *apiv1.PartnerMess
 	return !h.WantsLonger() && repeatsLast(list, m)
 }
 
-// repeatsLast reports whether a message repeats the last message of the same sender. A message without words can also
-// repeat a message with words.
+// repeatsLast reports whether a message repeats the last message of the same sender. A message without a note also
+// counts as a repeat of one with a note.
 func repeatsLast(list []partner.Message, m *apiv1.PartnerMessage) bool {
 	for _, earlier := range slices.Backward(list) {
 		if earlier.From != m.From {
@@ -348,7 +348,8 @@ func (s *Service) ListHolds(ctx context.Context, req *apiv1.ListHoldsRequest) (*
 	return response, err
 }
 
-// listHolds returns the holds that match a request. ofComplaint has the ids of the holds that match its complaint.
+// listHolds returns the holds that match a request. If the request filters by complaint, ofComplaint contains the ids
+// of that complaint's holds.
 func (s *Service) listHolds(req *apiv1.ListHoldsRequest, ofComplaint map[string]bool) *apiv1.ListHoldsResponse {
 	own, limit := s.Institution(), limitOf(req.Limit)
 	response := &apiv1.ListHoldsResponse{}

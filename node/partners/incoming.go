@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// maxUnanswered is the maximum number of unanswered holds (money of an order that is not paid out yet)
-	// of one partner, and also the maximum number of its unanswered warnings. Each hold or warning has an
-	// entry in the inbox, which has space for ten times as many entries.
+	// maxUnanswered is the maximum number of unanswered holds from one partner, and also the maximum number of its
+	// unanswered warnings. Each hold or warning has an entry in the inbox, which has space for ten times as many
+	// entries.
 	maxUnanswered = 2_000
 	// maxSignature is the maximum size of a signature or receipt in bytes.
 	maxSignature = 1 << 10

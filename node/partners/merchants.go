@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Answers has the institution's stored answers to checks. Package answers implements it.
+// Answers provides the institution's stored answers to checks. Package answers implements it.
 type Answers interface {
 	AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) ([][]*apiv1.Decision, error)
 	NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) ([]*apiv1.Decision, error)
@@ -84,7 +84,7 @@ func (s *Service) answeringSiblings() ([]*risk.PutNode, error) {
 }
 
 // addOtherEpochs adds the tokens that a merchant has under other token keys. A token cannot be converted. But checks
-// and holds from a time with two open epochs have both tokens, so they link the two.
+// and holds made while two keys were in use contain both tokens, which shows that the tokens belong together.
 func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
 	add := func(tokens []*apiv1.AskedToken) {
 		if partner.SameMerchant(merchant, tokens) {

@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ListPartners returns all partners. For each partner, it counts the results of the holds (money of an
-// order that is not paid out yet) and warnings from and to that partner.
+// ListPartners returns all partners. For each partner, it counts the results of the holds and warnings from and to
+// that partner.
 func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest) (*apiv1.ListPartnersResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)

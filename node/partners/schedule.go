@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdSchedule has the holds that need work although no message has come, so that the node does not read all holds
-// every second. It is only in memory. The node fills it from the stored messages when it starts.
+// holdSchedule tracks the holds that can need attention without a new message, so that the node need not read all
+// holds every second. It is only in memory. The node fills it from the stored messages when it starts.
 type holdSchedule struct {
 	mu         sync.Mutex
 	endNotices map[string]int64 // when people are told that a hold ends, Unix ms, by id
@@ -39,7 +39,7 @@ func (p *holdSchedule) record(h *apiv1.Hold, now int64) {
 	p.ownHolds[h.Id] = h.EndedAtMs
 }
 
-// takeDueNotices removes and returns the ids of the holds about whose end people must be told now.
+// takeDueNotices removes and returns the ids of the holds whose end notice is due.
 func (p *holdSchedule) takeDueNotices(now int64) (ids []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -52,7 +52,7 @@ func (p *holdSchedule) takeDueNotices(now int64) (ids []string) {
 	return ids
 }
 
-// takeOwnHolds reports whether the institution has asked for holds that are open or have ended lately. It also returns
+// takeOwnHolds reports whether the institution has asked for holds that are open or ended recently. It also returns
 // earliestAdded, and resets it.
 func (p *holdSchedule) takeOwnHolds(now int64) (hasOwnHolds bool, earliestAdded int64) {
 	p.mu.Lock()
