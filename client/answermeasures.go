@@ -13,7 +13,7 @@ func (s *askedSubject) isOnPayeesSide() bool {
 	return risk.IsOnPayeesSide(s.subject.Kind, role)
 }
 
-// addReasonsToAdvice updates an answer after the client has added a number of reasons to it. The node's
+// addReasonsToAdvice updates an answer after the client has added reasons to it; added is their number. The node's
 // own advice still counts, even if the answer has no reason for it.
 func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
 	advice, err := risk.ParseAdvice(answer.Advice)

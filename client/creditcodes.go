@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// CreditCodes has the merchants of a table that also has their credit codes. Nodes get only tokens.
+// CreditCodes lists the merchants of a table together with their credit codes (company registration numbers). Nodes
+// receive only tokens.
 type CreditCodes struct {
 	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the first one.
 	// The merchants of these lines are still watched.
@@ -72,8 +73,8 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 // maxWatchedMerchants is the largest number of merchants in one message.
 const maxWatchedMerchants = 20_000
 
-// WatchCreditCodes replaces the watched merchants with credit codes. It returns the open questions whether one of
-// them belongs to a case, and the numbers of these merchants. The list may be nil.
+// WatchCreditCodes replaces the list of watched merchants that have credit codes. It returns the open questions, each
+// of which asks whether a merchant belongs to a case, and the numbers of those merchants. list may be nil.
 func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers Named, err error) {
 	var merchants []merchantWithCode
 	if list != nil {

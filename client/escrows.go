@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// In an escrow, an acquirer keeps the money of its own merchant's orders until they are delivered. Each of the
-// following calls can be repeated.
+// In an escrow, an acquirer keeps the money of its own merchant's orders until they are delivered. All calls in this
+// file are safe to retry.
 
 // callEscrows calls a method about escrows. If the node is too old to have it, the error asks for an update.
 func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error), in In) (Out, error) {
@@ -52,15 +52,15 @@ func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string
 	return out, err
 }
 
-// StartEscrow starts the escrow of one of the institution's merchants, under a clause of their contract. If the
-// merchant has an escrow that has not ended, it returns that one.
+// StartEscrow starts the escrow of one of the institution's merchants, based on a clause of the merchant's contract.
+// If the merchant already has an escrow that has not ended, StartEscrow returns it.
 func (c *Client) StartEscrow(ctx context.Context, merchant, clause string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
 		return callEscrows(ctx, c, apiv1.EscrowsClient.StartEscrow, &apiv1.StartEscrowRequest{Merchant: tokens, ScopesVersion: version, Clause: clause})
 	})
 }
 
-// RekeyEscrow names the merchant of an escrow again, after its tokens have changed.
+// RekeyEscrow updates an escrow with the merchant's current tokens after they have changed.
 func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
 		return c.ChangeEscrow(ctx, &apiv1.ChangeEscrowRequest{Id: id, Change: "rekey", Merchant: tokens, ScopesVersion: version})
@@ -125,8 +125,8 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 	return list, nil
 }
 
-// FollowEscrowOrders calls each for the orders that match a filter. Then it waits for changes until the context ends,
-// also while the node cannot be reached.
+// FollowEscrowOrders calls the function each for every order that matches filter. Then it waits for changes until the
+// context ends, even while the node cannot be reached.
 func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, each func(*apiv1.EscrowOrder) error) error {
 	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
 		in := proto.CloneOf(filter)
@@ -150,7 +150,7 @@ func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*a
 	}
 }
 
-// ConfirmDeliveries informs an acquirer that customers of the institution have got their orders.
+// ConfirmDeliveries informs an acquirer that customers of the institution received their orders.
 func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders []string) ([]*apiv1.DeliveryConfirmation, error) {
 	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ConfirmDeliveries, &apiv1.ConfirmDeliveriesRequest{Partner: acquirer, Orders: orders})
 	return out.GetConfirmations(), err

@@ -22,8 +22,8 @@ const (
 	linkNoteZH = "该商户曾以其他商户编号被报送，其收单机构已确认为同一商户"
 )
 
-// Links returns the institution's questions about merchants and, for the hub, the requests of acquirers. Without
-// states, it returns all.
+// Links returns the institution's questions about merchants and, for the hub, the requests of acquirers. If states
+// are given, it returns only links in those states.
 func (c *Client) Links(ctx context.Context, states ...string) ([]*apiv1.MerchantLink, error) {
 	return c.listLinks(ctx, &apiv1.ListLinksRequest{States: states})
 }

@@ -97,8 +97,8 @@ func (c *Console) showEscrow(v *visit, formErr error) error {
 	return v.show(status, "escrow.html", "Escrow", path, page)
 }
 
-// decideEscrow records a person's decision about all kept orders. It refuses if the page has shown another number of
-// them, because the decision cannot be taken back.
+// decideEscrow records a person's decision about all kept orders. It refuses if the number of kept orders differs
+// from the number that the page showed, because the decision cannot be undone.
 func (c *Console) decideEscrow(v *visit) error {
 	if err := v.ParseForm(); err != nil {
 		return errForm

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdGroupNode answers groups of holds. It is no part of [Node], because that interface is released.
+// holdGroupNode answers groups of holds. It is not part of [Node], because that interface is released.
 type holdGroupNode interface {
 	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 }
@@ -23,7 +23,8 @@ type holdGroupView struct {
 	Forms                     []holdGroupForm
 }
 
-// holdGroupForm answers all waiting holds of a group. Count and Amount are the orders that the person has seen.
+// holdGroupForm answers all waiting holds of a group. Count and Amount are the number and the sum of the orders that
+// the page showed.
 type holdGroupForm struct {
 	holdForm
 	Count  int
@@ -34,7 +35,7 @@ func holdGroupURL(id string) string {
 	return pageURL("holds", url.Values{"group": {id}, "state": {"all"}})
 }
 
-// holdGroupViewOf returns the group that the address names, or nil if it names none.
+// holdGroupViewOf returns the group specified in the URL, or nil if the URL specifies none.
 func (c *Console) holdGroupViewOf(v *visit, id string, values url.Values) (*holdGroupView, error) {
 	if id == "" {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// linkNode has the methods for merchants that have moved to another acquirer. It is no part of [Node], so that
+// linkNode has the methods for merchants that have moved to another acquirer. It is not part of [Node], so that
 // implementations of Node from earlier releases stay valid.
 type linkNode interface {
 	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
@@ -68,8 +68,8 @@ func (c *Console) decideLink(v *visit) error {
 	return v.redirect(pageURL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
 }
 
-// watchCreditCodes gives the node the credit codes in a form of watched merchants, and shows the inbox. The form's
-// merchants have been read before, so their unreadable lines are ignored here.
+// watchCreditCodes sends the credit codes from the submitted form of watched merchants to the node, and shows the
+// inbox. The form's merchants have been read before, so their unreadable lines are ignored here.
 func (c *Console) watchCreditCodes(v *visit, page *inboxView) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {

@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IsAboutComplaintHolds reports whether an entry of the inbox is about the holds that the end of a complaint concerns.
+// IsAboutComplaintHolds reports whether an entry of the inbox is about holds affected by the end of a complaint.
 func IsAboutComplaintHolds(e *apiv1.InboxEntry) bool {
 	return e.What == "holds_conceded" || e.What == "holds_kept" || e.What == "holds_unmatched" || e.What == "holds_doubted"
 }
@@ -41,8 +41,8 @@ func complaintEnd(state string, isAnotherReporter bool) Text {
 	return Say("you have conceded a complaint about this merchant", "贵机构已接受关于该商户的异议申诉")
 }
 
-// ComplaintHolds says what has happened to a number of holds after the end of a complaint. kind is the kind of their
-// entry in the inbox.
+// ComplaintHolds explains what happened to count holds after the end of a complaint. kind is the kind of their entry
+// in the inbox.
 func ComplaintHolds(kind string, count int) Text {
 	holds := countText(count, "hold", "笔止付请求")
 	switch kind {

@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Settlement explains what an answer advises to do with the payee's money. Until is the end as the
-// reader is to see it, or empty if there is no fixed end.
+// Settlement explains what an answer advises to do with the payee's money. until is the end time, formatted for
+// display, or empty if there is no fixed end.
 func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():

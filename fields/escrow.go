@@ -28,7 +28,7 @@ var (
 		{escrow.TooLate, "refused: the money goes or went back to the buyer", "未接受：资金已退回或将退回付款人"}}
 )
 
-// wordValue returns the Value function of a field with a word of the protocol.
+// wordValue returns the Value function for a field that contains a protocol keyword, such as a state.
 func wordValue[M any](words Words, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// minLagToPause is the lag of a follower from which the leader delays imports.
+	// minLagToPause is the follower lag at which the leader delays imports.
 	minLagToPause = 400 * time.Millisecond
 	// pausePerReport is how long one report of such a lag delays imports. By default, a follower
 	// reports its lag every 250 ms, so the pause lasts until the follower has caught up.
@@ -18,7 +18,7 @@ const (
 	// maxImportDelay limits the delay of one command. An importer sends eight commands of 512
 	// reports at a time, so even a node that lies cannot slow it below 4,000 reports a second.
 	maxImportDelay = time.Second
-	// minImportReports is the number of reports from which a command counts as part of an import.
+	// minImportReports is the minimum number of reports for a command to count as part of an import.
 	minImportReports = 64
 )
 

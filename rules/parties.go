@@ -11,7 +11,7 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 	p.set |= subjectAny | roleBit(role) | kindBit(kind)
 }
 
-// Grounds has the subjects whose facts have made a rule fire.
+// Grounds records the subjects whose facts made a rule fire.
 type Grounds struct {
 	listed subjects // the rule needs a listing of one of them, and they have one
 	moves  subjects // the rule reads their velocity
@@ -28,8 +28,8 @@ func (r *compiled) grounds(listed subjects) Grounds {
 // AreOnlyThePayment reports whether the rule has read neither a listing nor velocity.
 func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule has fired because of a party: it has read one of the party's
-// listings, or only the party's velocity. Listed has the subjects of the party that have listings.
+// AreAbout reports whether the rule has fired because of a party: it has read one of the party's listings, or only
+// the party's velocity. The argument listed contains the subjects of the party that have listings.
 func (g Grounds) AreAbout(party, listed Party) bool {
 	return g.listed&listed.set != 0 || g.listed == 0 && g.moves != 0 && g.moves&^party.set == 0
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// errNoBody is the cause of the damage if a listing lacks a body. In a replay, this is no damage.
+// errNoBody reports a listing without a body. That indicates damage, except in a replay.
 var errNoBody = errors.New("has no body")
 
-// addSource adds its source to a listing that links a merchant's new number to a case; see
-// [risk.LinkOrigin]. The source of a listing that has ended long ago may have been removed. If a replay
-// lacks the body of the source, the content of the link replaces it.
+// addSource attaches the source to a listing that links a merchant's new number to a case; see [risk.LinkOrigin]. The
+// source of a listing that has ended long ago may have been removed. If a replay lacks the body of the source, the
+// content of the link replaces it.
 func addSource(txn *badger.Txn, s *risk.Standing) error {
 	id := s.Listing.Item.Origin.LinkSource()
 	raw, err := get(txn, risk.ListingRecordKey(id))

@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// floorTrial measures a lower bound for the row import-1m: three badgers store records with the
-// sizes of listings, and nothing else runs.
+// floorTrial measures a lower bound for the row import-1m: three Badger databases store records with the sizes of
+// listings, and nothing else runs.
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{

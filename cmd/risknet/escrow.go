@@ -31,8 +31,8 @@ func newEscrowCommand() *cobra.Command {
 
 const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant such as 0102/4711 for its newest escrow."
 
-// findEscrow returns the escrow that the user has named by its id or by its merchant. The error does not repeat a
-// merchant, because scripts write errors to logs.
+// findEscrow returns the escrow that the user has named by its id or by its merchant. The error does not include the
+// merchant's identifier, because scripts write errors to logs.
 func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv1.Escrow, err error) {
 	var list []*apiv1.Escrow
 	if id, hexErr := hex.DecodeString(name); hexErr == nil && len(id) == 16 {

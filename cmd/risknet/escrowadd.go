@@ -57,7 +57,7 @@ the same table again: orders that the escrow has already stay as they are.
 			return err
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			// A long table needs several calls, so all of them are tried first.
+			// A long table needs several calls, so do a dry run of all of them first.
 			out, err := addEscrowOrders(cmd, c, v.Id, orders, a.isDryRun || len(orders) > escrow.MaxOrdersPerCall)
 			if err == nil && out.DryRun && !a.isDryRun {
 				out, err = addEscrowOrders(cmd, c, v.Id, orders, false)
@@ -173,8 +173,8 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	}
 }
 
-// readLines returns the orders of a table, or the errors of all wrong lines. It recognises a line with the sum and
-// rounded order numbers in the same way as in a table of holds.
+// readLines returns the orders of a table, or the errors of all wrong lines. It recognises total lines and rounded
+// order numbers, as for a table of holds.
 func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var faults []error
 	var lines []holdLine

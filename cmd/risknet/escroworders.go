@@ -131,7 +131,7 @@ func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
 	fmt.Fprintf(w, "%s  %s  %s\n", oneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
-// changeEscrowOrders makes a command record a change of the orders that are its arguments. money is nil for a change
+// changeEscrowOrders sets up cmd to record a change to the orders given as arguments. money is nil for a change
 // without an amount.
 func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest, money *amountFlags) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
@@ -162,8 +162,8 @@ func changeEscrowOrders(cmd *cobra.Command, in *apiv1.ChangeEscrowOrdersRequest,
 	return cmd
 }
 
-// readEscrowAmount reads the flags of an amount in the currency of an order. It refuses zero, because that means all
-// of the order to the node.
+// readEscrowAmount reads the flags of an amount in the currency of an order. It refuses zero, because the node treats
+// zero as the whole open amount.
 func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, money *amountFlags) (int64, error) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: order})
 	if err != nil {

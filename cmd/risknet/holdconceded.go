@@ -19,8 +19,8 @@ type concededHoldsJSON struct {
 	Unmatched []string `json:"unmatched,omitempty"` // their merchant is not known
 }
 
-// withdrawConcededHolds returns the holds of a complaint that the institution has conceded, or nil if there are none. The
-// concession is in the ledger already, so an error is only a note.
+// withdrawConcededHolds returns the holds of a complaint that the institution has conceded, or nil if there are none.
+// The concession is in the ledger already, so a failure is only printed as a note.
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {

@@ -54,7 +54,7 @@ func ordersText(holds []*apiv1.Hold) string {
 	return countText(len(holds), "order") + " with " + partner.Amount(partner.Sum(holds))
 }
 
-// withGroupAnswer lets the command for the answer allow or refused answer a whole group.
+// withGroupAnswer adds --group to the command that allows or refuses a hold.
 func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
 		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
@@ -127,8 +127,8 @@ func groupsText(holds []*apiv1.Hold) string {
 	return text.String()
 }
 
-// holdCommandOf returns the command with which a person continues from an entry of the inbox about several holds. It is
-// empty for other entries.
+// holdCommandOf returns the command to run next for an inbox entry about several holds. It returns "" for other
+// entries.
 func (j inboxJSON) holdCommandOf() string {
 	switch {
 	case j.State == "done":

@@ -95,7 +95,7 @@ func questionLines(rows []*linkJSON) (lines []string) {
 	return lines
 }
 
-// noteLinkQuestions prints the open questions after checks for onboarding. It only warns of an error, because the
+// noteLinkQuestions prints the open questions after checks for onboarding. An error is only a warning, because the
 // checks were answered, and the inbox has the questions too.
 func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
@@ -143,8 +143,7 @@ watch, and from checks with --purpose onboarding. The hub sees the requests of a
 	return cmd
 }
 
-// newLinkDecision completes a command that decides about each link that it names. If one fails, the others are still
-// decided.
+// newLinkDecision sets up cmd to call decide for each link given as an argument. It continues after an error.
 func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
 	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {

@@ -24,7 +24,7 @@ func settlementIn(e *apiv1.InboxEntry) settlement {
 	return settlement{advice, e.SettlementUntilMs}
 }
 
-// exceeds reports whether s is stricter than another advice, or lasts longer.
+// exceeds reports whether s is stricter than other, or lasts longer.
 func (s settlement) exceeds(other settlement) bool {
 	if s.advice != other.advice {
 		return s.advice > other.advice
@@ -32,7 +32,7 @@ func (s settlement) exceeds(other settlement) bool {
 	return other.until != 0 && (s.until == 0 || s.until > other.until)
 }
 
-// or returns the stricter or longer one of two advices.
+// or returns whichever of s and other is stricter or lasts longer.
 func (s settlement) or(other settlement) settlement {
 	if other.exceeds(s) {
 		return other

@@ -9,7 +9,8 @@
 // - merchants.go: finds the merchant of an order
 // - complaintholds.go: finds the holds that the end of a complaint concerns
 // - concessions.go: withdraws holds after a lost complaint
-// - schedule.go: the holds that need work although no message has come
+// - orderholds.go: the holds on an order, for escrows
+// - schedule.go: the holds that can need attention without a new message
 // - duplicates.go: withdraws duplicate requests
 // - acceptances.go: allows holds that need no person
 // - records.go: how requests have ended, the limits for holds without a person, and messages for
