@@ -331,8 +331,8 @@ const (
 	replaceExisting
 )
 
-// put stores e and returns 1 if the number of subjects grew, or else 0. If the set is full of
-// entries with a higher rank, e is dropped.
+// put stores e and returns 1 if the number of subjects grew, or else 0. It drops e if the set cannot
+// be locked, or is full of entries with the same or a higher rank.
 func (s *habitSets) put(e habitEntry, onConflict int) (added int64) {
 	setIndex := s.choose(e.hash)
 	set := &s.sets[setIndex]

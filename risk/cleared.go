@@ -208,7 +208,7 @@ func (s *step) refuseRepeatedMistake(key ListingKey, item *Item, body Body) erro
 		}
 		s.authorHasErrors = new(r.Errors > 0)
 	}
-	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link counts as no error
+	if !*s.authorHasErrors && item.Origin.Kind != OriginLink { // a wrong link does not count as an error
 		return nil
 	}
 	key.Token = computeMark(key.Token, key.Reporter, item.Origin)

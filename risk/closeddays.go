@@ -21,7 +21,7 @@ type CloseDays struct{ Days []DayCommitment }
 
 const (
 	dayCommitmentBytes = 4 + 2 + 32
-	// MaxDaysAtOnce is the number of days that one command can close: a leap year.
+	// MaxDaysAtOnce is the maximum number of days that one command can close: a leap year.
 	MaxDaysAtOnce = 366
 	// MaxDayAgeDays is the maximum age of a day that can still be closed or corrected.
 	MaxDayAgeDays = 800

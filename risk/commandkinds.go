@@ -59,7 +59,7 @@ const (
 
 	// From protocol 8 on:
 	KindUndo           CommandKind = 35 // revert a reporter's changes to listings
-	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or cap its advice
+	KindStageRules     CommandKind = 36 // roll out a rule set in stages, or set its stop limit
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy
 	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
 	KindExtend         CommandKind = 39 // report listings again with new dates

@@ -174,8 +174,8 @@ func (c *Complaint) Since() int64 {
 	return 0 // unreachable: the filing is always a step
 }
 
-// Due returns the deadline of the party that must act; see [ComplaintState.WaitsFor]. It is zero
-// once the complaint is closed.
+// Due returns the deadline of the party that must act at time t; see [ComplaintState.WaitsFor]. It
+// returns zero if the complaint is closed by then.
 func (c *Complaint) Due(t int64) int64 {
 	switch state := c.StateAt(t); {
 	case state.Closed():

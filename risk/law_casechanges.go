@@ -29,14 +29,14 @@ func (l *Listing) others() []CaseMember {
 	return slices.DeleteFunc(slices.Clone(l.Case.Members), func(m CaseMember) bool { return m.Listing == l.ID })
 }
 
-// reserveChanges counts the other listings of the case and its links, because a change of one listing
-// changes them all. It refuses the item if the command would change too many listings. Call it before the
-// first write.
+// reserveChanges counts the listings that change together with l: the rest of its case, and the
+// case's links (see [Listing.IsLink]). It refuses the item if the command would change too many
+// listings. Call it before the first write.
 func (s *step) reserveChanges(l *Listing) error {
 	return s.reserveCaseChanges(len(l.others()), l.members())
 }
 
-// reserveCaseChanges is [step.reserveChanges] for n listings, and for the links of the members of a case.
+// reserveCaseChanges is like [step.reserveChanges], but counts n listings plus the links of members.
 func (s *step) reserveCaseChanges(n int, members []CaseMember) error {
 	links, err := s.countLinks(members)
 	if err != nil {

@@ -23,8 +23,8 @@ const (
 	minRest = 3
 )
 
-// CleanCount is the number of institutions with the finding [FoundClean] about a listing. It is part
-// of the listing's record, so a check needs no further read for it. In the record it comes before
+// CleanCount is the number of institutions that reported [FoundClean] for a listing. It is stored
+// in the listing's record, so a payment check needs no extra read. In the record it comes before
 // the [Case]:
 //
 //	u8 0x80 | i64 since | u8 institutions

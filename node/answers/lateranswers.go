@@ -9,7 +9,8 @@ import (
 
 // EachStricterAnswer calls visit, newest first, for each stored answer to this node's institution
 // whose advice is stricter than allow. It covers the interval [from, to) in Unix milliseconds, and
-// stops when visit returns false.
+// stops when visit returns false. It also visits answers in which the payer's identity check
+// lowered step_up to allow.
 func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
 	if s.Archive == nil {
 		return nil

@@ -5,7 +5,7 @@
 // There are four logs on disk, in the format of package recordlog. Each log has a separate disk
 // quota, so the many allow answers never displace other records:
 //
-//	allowed    answers with the advice allow
+//	allowed    answers with the advice allow, unless an identity check caused it
 //	advised    all other answers
 //	outcomes   how payments ended
 //	questions  the hub's questions about answers, and the replies
@@ -13,7 +13,7 @@
 // A record is one byte for its kind, followed by its data. The first two logs also contain gap
 // records, which count the answers that could not be stored.
 //
-// The files are:
+// The main files are:
 //
 //	id.go                 the id of an answer
 //	record.go             the records and their lookup keys

@@ -26,8 +26,9 @@ type Options struct {
 }
 
 // Logs holds a node's four logs. Allowed stores the answers with the advice allow, and Advised
-// stores all stricter answers. Outcomes stores how payments ended. Questions stores the hub's
-// questions about past payments, with the institution's replies.
+// stores all stricter answers. An allow that results from the payer's identity check also goes to
+// Advised. Outcomes stores how payments ended. Questions stores the hub's questions
+// about past payments, with the institution's replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 

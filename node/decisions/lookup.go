@@ -25,7 +25,8 @@ type Archive struct {
 	containsPersonalData func(string) bool
 	// OnFinding, if not nil, is called for each reported finding. A finding is an outcome such as
 	// confirmed_fraud, as opposed to the result of the authorization. d is the payment's last
-	// answer, and does not include the new outcome yet.
+	// answer, and does not include the new outcome yet. OnFinding is not called if d already has a
+	// later finding.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice

@@ -41,8 +41,8 @@ func encodeQuestion(q *apiv1.AskedQuestion) ([]byte, error) {
 	return compressed.Bytes(), err
 }
 
-// maxQuestionBytes is the maximum size of a question after decompression. An answer with counts for
-// 2,000 rules has about a megabyte.
+// maxQuestionBytes is the maximum size of a question after decompression. A reply with counts for
+// 2,000 rules takes about a megabyte.
 const maxQuestionBytes = 64 << 20
 
 // readQuestion decodes a question. It returns nil for other records.

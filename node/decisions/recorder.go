@@ -81,7 +81,7 @@ func (r *Recorder) Name(t *Turn, answer *apiv1.CheckResponse, buffer *IDText) {
 	answer.DecisionId = unsafe.String(&buffer[0], len(buffer)) // see IDText
 }
 
-// formatID writes a complete id to t.text. For subsequent answers, Name updates only the last two
+// formatID writes a complete id to t.idText. For subsequent answers, Name updates only the last two
 // digits.
 func (t *Turn) formatID(r *Recorder) {
 	if t.numbersLeft == 0 {
@@ -96,7 +96,8 @@ func (t *Turn) formatID(r *Recorder) {
 	hex.Encode(t.idText[:], id[:])
 }
 
-// Keep stores an answer with its query, in the log that isAllowed selects. Call Name first.
+// Keep stores an answer with its query. The answer goes to the Allowed log if isAllowed is true, and
+// to the Advised log otherwise. Call Name first.
 func (r *Recorder) Keep(t *Turn, caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse, isAllowed bool) {
 	if r.logs == nil {
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// WalkAdvised is like [Archive.Walk], but reads only answers stricter than allow, and does not call
+// WalkAdvised is like [Archive.Walk], but reads only the Advised log (see [Logs]), and does not call
 // w.More. It returns the time of the oldest answer passed to w.See, or w.To if there was none.
 func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err error) {
 	since = w.To
@@ -21,8 +21,8 @@ func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err er
 	return since, err
 }
 
-// WalkIdentified is like [Archive.WalkAdvised], but reads only answers for payers who had passed an
-// identity check. Most of these have the advice allow.
+// WalkIdentified calls w.See for the answers to payers who had passed an identity check. It searches
+// both the Allowed and the Advised log, and does not call w.More.
 func (a *Archive) WalkIdentified(ctx context.Context, w *Walk) error {
 	reason := []byte(risk.ReasonIdentity)
 	return cmp.Or(a.walkLog(ctx, w, a.logs.Allowed, reason, w.See), a.walkLog(ctx, w, a.logs.Advised, reason, w.See))

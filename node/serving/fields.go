@@ -17,7 +17,7 @@ type fieldReader struct {
 	number   protowire.Number
 	wireType protowire.Type
 	integer  uint64 // value of a varint field
-	value    []byte // value of any other field
+	value    []byte // value of a length-delimited field
 }
 
 var errIncomplete = errors.New("is not a complete protobuf message; encode it as the .proto files define")

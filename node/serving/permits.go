@@ -99,7 +99,7 @@ func (p *Permits) find(name string) *acquirer {
 	return nil
 }
 
-// ProductsOf returns the ids of the products that an acquirer is allowed to use at the time now, separated
+// ProductsOf returns the ids of the products that an acquirer may use at the time now, separated
 // by spaces.
 func (p *Permits) ProductsOf(name string, now int64) string {
 	info := p.find(name)
@@ -146,8 +146,9 @@ func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	return products
 }
 
-// AcquirerAsWritten returns the acquirer's code of a merchant in a check, as the caller has written it. It is empty
-// if the check has none. It allocates nothing, so the result is valid only during the check.
+// AcquirerAsWritten returns the code of a merchant's acquirer exactly as the caller wrote it, or ""
+// if there is none. subject is the merchant's index in q.Subjects. The result aliases the request,
+// so it is valid only during the check.
 func AcquirerAsWritten(q *check.Query, subject int) string {
 	scratch, ok := q.Origin.(*checkScratch)
 	if !ok || subject >= len(scratch.decoded.subjects) {

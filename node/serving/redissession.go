@@ -120,8 +120,8 @@ type transaction struct {
 	failed bool // a command could not be queued, so EXEC runs no command
 }
 
-// answerTransaction answers the commands that control a transaction or belong to one. It returns false for all
-// other commands.
+// answerTransaction handles MULTI, EXEC and related commands, and queues the commands inside a
+// transaction. It returns false if the caller must answer the command.
 func (r *Redis) answerTransaction(c *respConn, name string, args [][]byte) bool {
 	t := c.transaction
 	switch {

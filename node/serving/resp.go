@@ -270,8 +270,8 @@ func readLine(data []byte) (args [][]byte, size int, err error) {
 	return line.Args, size, err
 }
 
-// readLength reads a line such as *3 or $12, and returns its number. start is the index of the line, and end
-// is the index of the next line. end is zero if the line is incomplete.
+// readLength reads a line such as *3 or $12, and returns its number. The line begins at
+// data[start]. end is the offset after the line, or zero if the line is incomplete.
 func readLength(data []byte, start int, errInvalid error) (n, end int, err error) {
 	for i := start + 1; i < len(data); i++ {
 		switch c := data[i]; {

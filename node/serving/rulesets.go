@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// If a node cannot compile the active rule set, it uses the newest older rule set that it can compile.
-// maxFallbacks is the maximum number of older rule sets that it tries.
+// maxFallbacks is the maximum number of older rule sets that a node tries, newest first, if it
+// cannot compile the active set.
 const maxFallbacks = 3
 
 // RuleSets returns the active rule set, followed by up to maxFallbacks older rule sets.

@@ -19,8 +19,8 @@ import (
 // is bad, the node checks the readable part and adds a note. A note is a reason in the answer that
 // identifies the bad field.
 
-// errEmptyRequest is the error for an empty request. Some libraries drop fields with unknown names, so a program with a
-// wrong field name can send an empty request.
+// errEmptyRequest mentions field names because some libraries drop fields with unknown names, so a
+// misspelt name can result in an empty request.
 var errEmptyRequest = wire.Refuse(codes.InvalidArgument, bilingual.Errorf("查询中既没有交易信息也没有主体，请至少填写一项",
 	"request: has neither a payment nor subjects; fill in payment and subjects, with the field names of check.proto"))
 
