@@ -37,7 +37,8 @@ type Deed struct {
 	Kind     string
 	Does     []Text // the effect, then its details
 	Warnings []Text
-	// Set is the version of the rule set that the command activates for the first time, or 0.
+	// Set is the version of the rule set that the command activates, or 0. It is also 0 if the
+	// command only restores an earlier set.
 	//
 	// Trial is the result of replaying past payments against the new rule set or policy. It comes
 	// from the draft's author and is not verified.

@@ -137,7 +137,8 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 const NotTried = "not tried"
 
 // trialResult returns the trial result attached to the draft. A trial replays past payments against
-// a rule set. If the draft has no trial of this program, trialResult returns [NotTried].
+// a rule set. If the draft has no trial of the given compiled rule set, trialResult returns
+// [NotTried].
 func (e *Explainer) trialResult(program *rules.Program) string {
 	if e.trial != nil && e.trial.Set == program.Hash().String() {
 		return oneLine(e.trial.Text)

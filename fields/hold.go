@@ -61,7 +61,7 @@ var (
 // AllowedHoldState is the label for a hold that this institution approved but has not placed yet.
 var AllowedHoldState = explain.Say("Allowed, not held yet", "已批准，尚未止付")
 
-// merchantToken returns the newest token of the merchant in hex, or an empty text if the merchant is not known.
+// merchantToken returns the newest token of the merchant in hex, or "" if the merchant is unknown.
 func merchantToken(h hold) string {
 	if len(h.MerchantTokens) == 0 {
 		return ""
@@ -92,8 +92,8 @@ func holdReason(h hold) Value {
 // IsHeld reports whether money is held.
 func IsHeld(h *apiv1.Hold) bool { return h.State == partner.Held || h.State == partner.PartlyHeld }
 
-// WantsLaterEnd reports whether the police or a court asked to extend a hold, and the request is
-// still undecided.
+// WantsLaterEnd reports whether a request to extend a hold is still undecided. Such a request cites
+// a police or court document.
 func WantsLaterEnd(h *apiv1.Hold) bool { return IsHeld(h) && h.Longer == partner.Asked }
 
 // WaitsForPerson reports whether someone at this institution must approve or refuse a hold or its

@@ -31,8 +31,8 @@ type commandGroup struct {
 	commands []commandEntry
 }
 
-// A commandEntry describes a noun command such as `risknet hold`. The verbs map goes from roles to
-// the verbs they use. Both keys and values are space-separated lists.
+// A commandEntry describes a noun command such as `risknet hold`. The verbs field maps roles to the
+// verbs they use. Both keys and values are space-separated lists.
 type commandEntry struct {
 	newCommand func() *cobra.Command
 	verbs      map[string]string

@@ -144,7 +144,7 @@ func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, ans
 		return err
 	}
 	out, refusedCount := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
-	var holdsErr error // after an error, the node is not asked about further complaints
+	var holdsErr error // after an error, no further holds are withdrawn
 	for _, act := range acts {
 		answer := answeredComplaint{ID: act.Complaint.String(), Refusal: act.Refusal}
 		if answer.Refusal != "" {

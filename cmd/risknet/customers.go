@@ -42,7 +42,7 @@ type customerList struct {
 	lineErrors []string     // errors of the first unreadable lines
 	errorCount int          // number of unreadable lines
 
-	creditCodes *client.CreditCodes // of merchants, if the identifiers were not requested
+	creditCodes *client.CreditCodes // merchants' codes; set without keepIdentifiers
 }
 
 // read reads the customers from a file. It skips unreadable lines, and fails if no line is
@@ -99,8 +99,8 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 	}
 }
 
-// watchCreditCodes gives the node the credit codes of watched merchants, and returns the open questions whether one of
-// these merchants belongs to a case.
+// watchCreditCodes registers the credit codes of the watched merchants with the node. It returns
+// the undecided matches between these merchants and reported cases.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
 	if list := customers.creditCodes; list != nil && list.Unread > 0 {
 		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(list.Unread, "credit code"), list.FirstUnread)

@@ -62,7 +62,7 @@ func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*ap
 type decisionsJSON struct {
 	Decisions   []decisionJSON `json:"decisions"`
 	Next        string         `json:"next"`     // cursor for --after; empty on the last page
-	LeftOut     uint64         `json:"left_out"` // number of answers that are no longer kept
+	LeftOut     uint64         `json:"left_out"` // number of answers that a node failed to store
 	Unreachable []string       `json:"unreachable"`
 	KeptFrom    string         `json:"kept_from"`
 	AllowedFrom string         `json:"allowed_from"` // start of retention for "allow" answers

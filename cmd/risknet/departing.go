@@ -212,8 +212,8 @@ const firstProtocolWithUndo = 4
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
 // Older protocols cannot undo a suspension, so under them a live institution is only quarantined
-// unless forGood is set. Without a terminal or forGood, the function returns "suspended" without
-// asking.
+// unless forGood is set. If there is no terminal and forGood is false, the function returns
+// "suspended" without asking.
 func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
 	if !forGood && !isInteractive { // scripts get exactly what they request

@@ -57,7 +57,7 @@ type holdDefaults struct {
 	texts     fields.Texts
 	amount    amountFlags
 	riskTypes *riskTypeReader
-	// unreadMerchants is the number of lines whose cell for the merchant is no identifier.
+	// unreadMerchants counts the lines whose merchant cell is not a valid identifier.
 	unreadMerchants int
 }
 
@@ -180,7 +180,8 @@ func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest)
 	return hold, nil
 }
 
-// noteLostMerchants says that holds lack the merchant that the person has named.
+// noteLostMerchants warns that count holds were stored without the merchant that the user
+// specified.
 func noteLostMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
 		note(cmd, "the merchant is not recorded for %s, because the request was made before without it, or your node is of an older release", countText(count, "hold"))

@@ -163,8 +163,8 @@ type sentHolds struct {
 	withdrawn, lapsed int // repeats of withdrawn and of lapsed requests
 }
 
-// send sends the requests of the lines that no earlier request covers. It returns the holds in the order of the lines.
-// After an error, the holds of lines that were not sent are missing.
+// send sends a request for each line, unless an earlier request covers the line. It returns the
+// holds in line order. After an error, the result omits the unsent lines.
 func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine) (holds []*apiv1.Hold, err error) {
 	var unsent []int
 	holds = make([]*apiv1.Hold, len(lines))

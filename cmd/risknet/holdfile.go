@@ -180,7 +180,7 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 	maps.Copy(texts, defaults.texts)
 	for i, c := range columns {
 		if c.Field == "merchant" && row.Cells[i] != "" && client.ValidMerchant(row.Cells[i]) != nil {
-			defaults.unreadMerchants++ // such as a name, which must not delay a hold
+			defaults.unreadMerchants++ // probably a name; not worth delaying the hold
 		} else if row.Cells[i] != "" {
 			texts[c.Field] = row.Cells[i]
 		}

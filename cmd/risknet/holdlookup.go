@@ -53,7 +53,7 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	directionName := direction(command != partner.Withdraw && command != partner.Extend)
 	var holds []*apiv1.Hold
 	if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Order: text, Direction: directionName}, func(h *apiv1.Hold) error {
-		if command == "return" && len(holds) > 0 && h.Held == 0 { // a request without money replaces no hold
+		if command == "return" && len(holds) > 0 && h.Held == 0 { // nothing was held, so nothing to return
 			return nil
 		}
 		if len(holds) > 0 && (holds[0].EndedAtMs != 0 || command == "return" && holds[0].Held == 0) { // prefer a newer hold to an ended one

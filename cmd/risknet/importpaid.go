@@ -33,8 +33,8 @@ type paymentComparison struct {
 	dryRun    bool
 }
 
-// comparePaidDryRun is like comparePaid, for a dry run without --sync. Dry runs do not require a
-// profile; without one, the comparison is skipped.
+// comparePaidDryRun is like comparePaid, but for a dry run without --sync. Dry runs do not require
+// a profile; without one, the comparison is skipped.
 func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
 	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Ahead()) < minRecordsToCompare {
 		return nil, nil

@@ -69,11 +69,11 @@ type inboxJSON struct {
 
 	Escrow string `json:"escrow,omitempty"`
 
-	Group     string `json:"group,omitempty"` // of holds
+	Group     string `json:"group,omitempty"` // id of a group of holds
 	GroupSize uint32 `json:"group_size,omitempty"`
 
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
-	Link     *linkJSON     `json:"link,omitempty"`     // whether a merchant's number belongs to a case
+	Link     *linkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
 
 	texts []explain.Text
 }

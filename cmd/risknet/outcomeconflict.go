@@ -8,9 +8,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// An outcome says how a payment ended, such as approved or charged_back. Later outcomes replace
-// earlier ones. Files may be sorted in either direction, so two lines about one payment cannot be
-// ordered if their times are equal or missing. If such lines conflict, neither is recorded.
+// An outcome says how a payment ended, such as approved or charged_back. It concerns either
+// authorization or fraud, and replaces only earlier outcomes of the same kind. Files may be sorted
+// in either direction, so two lines about one payment cannot be ordered if their times are equal or
+// missing. If such lines conflict, neither is recorded.
 
 // fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
 // the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have

@@ -88,7 +88,8 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	return out, nil
 }
 
-// printablePrefix returns the length of the leading run of printable ASCII in text.
+// printablePrefix returns the length of the leading run of printable ASCII, tabs and newlines in
+// text.
 func printablePrefix(text []byte) int {
 	for i, c := range text {
 		if c < ' ' && c != '\n' && c != '\t' || c >= 0x7f {

@@ -20,7 +20,7 @@ type coverageJSON struct {
 	From         string        `json:"from"`
 	To           string        `json:"to"`
 	Payments     countJSON     `json:"payments"`
-	LeftOut      uint64        `json:"left_out"` // answers that are no longer stored
+	LeftOut      uint64        `json:"left_out"` // answers that a node failed to store
 	Institutions uint32        `json:"institutions"`
 	Quiet        uint32        `json:"quiet,omitempty"` // members with few or no payments
 	Missing      []missingJSON `json:"missing"`

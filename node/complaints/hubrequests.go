@@ -205,7 +205,7 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 }
 
 // PassedToHub deletes the requests in req.Drop, which the caller has decrypted, from all hub nodes.
-// It returns the oldest pending requests.
+// It returns the oldest pending requests whose topic is req.About.
 func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest) (*apiv1.PassedToHubResponse, error) {
 	s.hubRequests.Refresh(ctx)
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })

@@ -104,8 +104,8 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	return resp, nil
 }
 
-// liveReporters is the set of institutions whose admission is complete, keyed by reporting id. Only
-// these institutions may answer complaints.
+// liveReporters records, by reporting id, whether an institution is live: fully admitted, and not
+// quarantined, suspended or exited. Only live institutions may answer complaints.
 type liveReporters map[risk.ID]bool
 
 func (s *Service) findLiveReporters() (liveReporters, error) {

@@ -6,23 +6,24 @@
 // - ledger.go: finds commands in the ledger that concern the institution
 // - imports.go: finds the commands that belong to one import
 // - passedpayments.go: entries for payments whose payee was listed after the payment
-// - payees.go: one such entry for a payee with several listings
-// - releasedpayments.go: one entry for all stopped payments that can go on after a change of rules
+// - payees.go: keeps a single payments entry for a payee with several listings
+// - releasedpayments.go: one entry for all stopped payments that may proceed after a rule change
 // - undo.go: closes or reopens entries when reports are undone
 // - weight.go: the entry for a drop in the weight of the institution's reports
 // - datause.go: the entries for changed purposes of the institution, and for new keys of auditors
 // - departures.go: entries for partners that were suspended or have left
-// - unneededexceptions.go: the entry for unneeded exceptions (the institution's own advice about subjects)
+// - unneededexceptions.go: the entry for unneeded exceptions (local overrides of the advice)
 // - listedsubjects.go: one entry for all watched subjects that an import has listed
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
+// - settlement.go: the settlement advice in the entries of listed subjects
 // - service.go: the API with which people and programs read and close entries
 //
-// An entry is about one merchant, one complaint or another single matter. It changes when the merchant's listings or
-// the complaint change. Each change gives the entry a new cursor, a number that is higher than all earlier cursors. A
-// reader that asks for the entries after the highest cursor that it knows misses no change.
+// An entry tracks a single matter, such as a merchant or a complaint, and changes along with it.
+// Each change assigns the entry a new cursor, which is higher than all earlier cursors. A reader
+// therefore misses no change if it resumes after the highest cursor it has seen.
 //
-// All nodes of the institution have the same entries, as records of package shared. Only the cursors differ between
-// nodes. Each node makes the entries that follow from the ledger by itself.
+// Package shared replicates the entries to all nodes of the institution. Only the cursors differ
+// between nodes. Entries that result from ledger commands are derived by each node independently.
 package inbox
 
 import (
@@ -333,8 +334,8 @@ func (b *Box) Seen() (size, alertCursor uint64) {
 	return b.ledgerSize, b.alertCursor
 }
 
-// See saves this node's read positions in the ledger and in the alerts. It also deletes expired
-// entries.
+// See saves this node's read positions in the ledger and in the alerts. Positions never move
+// backward. If either has advanced, See also deletes expired entries.
 func (b *Box) See(size, alertCursor uint64) error {
 	b.mu.Lock()
 	isUnchanged := size <= b.ledgerSize && alertCursor <= b.alertCursor

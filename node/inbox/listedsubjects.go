@@ -31,7 +31,7 @@ type importedSubjects struct {
 	keys       []store.Key
 	newest     *risk.Standing // their newest listing
 	advice     risk.Advice    // the strictest advice about any of them
-	settlement settlement     // the same for their money
+	settlement settlement     // the strictest settlement advice for any of them
 }
 
 // mergeSubjects updates the shared entries of imports that list many watched subjects. It returns

@@ -77,7 +77,7 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 	}
 }
 
-// When an import is undone, its entry is closed. If somebody has acted on the import, the entry becomes new instead.
+// When an import is undone, its entry is closed. If somebody has acted on the import, the entry is reopened instead.
 func TestImportEntryIsClosedByUndo(t *testing.T) {
 	for name, c := range map[string]struct {
 		handle func(inbox *testInbox, id string, ids []risk.ListingID)
@@ -111,7 +111,7 @@ func TestImportEntryIsClosedByUndo(t *testing.T) {
 	}
 }
 
-// The hub suspends and resumes the import, and later its listings expire. Each time the same entry becomes new.
+// The hub suspends and resumes the import, and later its listings expire. Each step reopens the same entry.
 func TestImportEntryFollowsItsListings(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(30)

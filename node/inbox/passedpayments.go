@@ -192,8 +192,9 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 // isHandled reports whether somebody has taken or closed an entry, or has acted because of it.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != New }
 
-// newEvent returns an event that adds payments to an entry. The count is zero if the entry already
-// includes this payment. inImportEntry distinguishes an import's shared entry from a payee's entry.
+// newEvent returns an event that adds payments to an entry. The payments argument is zero if the
+// entry already includes p. inImportEntry distinguishes an import's shared entry from a payee's
+// entry.
 func (p passedPayment) newEvent(id string, payments uint32, inImportEntry bool) event {
 	return event{id: id, payments: payments, change: func(e *apiv1.InboxEntry) bool {
 		if e.State == Done && payments > 0 {

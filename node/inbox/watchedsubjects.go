@@ -149,8 +149,8 @@ func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 	k.wakeUp()
 }
 
-// watch adds watched subjects of a kind, or replaces all subjects of this kind. It returns the number of watched
-// subjects of this kind.
+// watch adds the subjects in req to the watch list for kind. If req.Anew is set, they replace the
+// list. It returns the new size of the list.
 func (k *Keeper) watch(req *apiv1.WatchSubjectsRequest, kind risk.Kind) (int, error) {
 	subjects := make([]byte, 0, len(req.Tokens)*subjectBytes)
 	for _, t := range req.Tokens {
@@ -249,7 +249,8 @@ type subjectChanges struct {
 	ledgerSize uint64                   // changes by later commands are not included
 }
 
-// takeChangedSubjects returns the watched subjects with changed listings, and clears the set of these subjects.
+// takeChangedSubjects returns the watched subjects whose listings have changed, and resets
+// k.changedSubjects.
 func (k *Keeper) takeChangedSubjects() subjectChanges {
 	k.mu.Lock()
 	defer k.mu.Unlock()
