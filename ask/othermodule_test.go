@@ -142,9 +142,9 @@ func TestProgramInAnotherModuleCanAsk(t *testing.T) {
 				t.Fatal(err)
 			}
 			if modules := len(buildInfo.Deps) - 1; modules > maxModules || info.Size() > maxProgramBytes {
-				t.Errorf("the program has %d modules beside this one, and %d bytes", modules, info.Size())
+				t.Errorf("the program has %d other modules, and %d bytes", modules, info.Size())
 			}
-			t.Logf("%d modules beside this one, %d bytes", len(buildInfo.Deps)-1, info.Size())
+			t.Logf("%d other modules, %d bytes", len(buildInfo.Deps)-1, info.Size())
 		})
 	}
 }

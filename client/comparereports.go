@@ -44,8 +44,8 @@ const (
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery reduces wasted comparisons for a new list. After sampleEvery misses, only one
-	// command in sampleEvery is compared.
+	// sampleEvery reduces wasted comparisons for a new list. Once this many commands have had too
+	// few matches, only one in every sampleEvery commands is compared.
 	sampleEvery = 8
 	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096

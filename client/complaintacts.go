@@ -78,7 +78,7 @@ func SendActs(ctx context.Context, sender Sender, list ...Answering) (results []
 }
 
 // ExplainActRefusal returns a bilingual explanation of why an action was refused. It returns nil
-// for refusals that also apply to new complaints, which callers already explain.
+// for the refusals that new complaints can get too, because callers already explain those.
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():

@@ -161,9 +161,9 @@ func (c *Client) PassedToHub(ctx context.Context, handled ...string) (list []Pas
 	return c.passedToHub(ctx, "", handled)
 }
 
-func (c *Client) passedToHub(ctx context.Context, listing string, handled []string) (list []PassedRequest, err error) {
+func (c *Client) passedToHub(ctx context.Context, topic string, handled []string) (list []PassedRequest, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
-		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handled, About: listing})
+		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handled, About: topic})
 	})
 	if err != nil || len(out.Passed) == 0 {
 		return nil, err

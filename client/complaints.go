@@ -223,8 +223,8 @@ func NewSealingKey(file string) (public []byte, err error) {
 	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
-// errNoSealingKeys lists all possible readers, because without a key we cannot tell whether this
-// institution is among them.
+// The message of errNoSealingKeys lists all possible readers, because without a key we cannot tell
+// whether our institution is a reader.
 var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails

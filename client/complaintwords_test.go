@@ -109,8 +109,8 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 				t.Error("a draft with an auditor's key is accepted although only the hub's keys are known")
 			}
 			drafted.Draft.sign(auditorKey)
-			if done, _ := drafted.Draft.Signers(); c.isAccepted && len(done) != 2 {
-				t.Errorf("%d keys have signed", len(done))
+			if signed, _ := drafted.Draft.Signers(); c.isAccepted && len(signed) != 2 {
+				t.Errorf("%d keys have signed, want 2", len(signed))
 			}
 		})
 	}

@@ -116,7 +116,7 @@ func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader
 		return nil, err
 	}
 	var tokens []risk.Asked
-	err = keys.eachSubject(kind, rows, exact, reject, func(asked risk.Asked, _ string) { tokens = append(tokens, asked) })
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.Asked, _ string) { tokens = append(tokens, lookup) })
 	return sortedTokens(tokens), err
 }
 
@@ -131,15 +131,15 @@ const maxSubjects = 2_000_000
 
 // eachSubject calls visit with the token and the text of each identifier. It returns an error if
 // the file has no identifiers, or more than a node can watch.
-func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(asked risk.Asked, value string)) error {
-	at := subjectColumn(rows, kind)
-	return k.eachSubjectRow(kind, rows, exact, reject, func(asked risk.Asked, row Row) {
-		visit(asked, strings.Clone(row.Cells[at])) // a copy, because the cell shares the memory of the line
+func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, value string)) error {
+	col := subjectColumn(rows, kind)
+	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.Asked, row Row) {
+		visit(lookup, strings.Clone(row.Cells[col])) // a copy, because the cell shares the memory of the line
 	})
 }
 
 // eachSubjectRow is like eachSubject, but calls visit with the whole record.
-func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(asked risk.Asked, row Row)) error {
+func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.Asked, row Row)) error {
 	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err

@@ -47,7 +47,7 @@ const (
 	// maxDraftCommands is enough for a directory of 3,000 institutions.
 	maxDraftCommands = 64
 	maxDraftBytes    = 8 << 20
-	// maxDraftComment is in bytes.
+	// maxDraftComment is the maximum length of a comment or a trial's text, in bytes.
 	maxDraftComment = risk.MaxTextBytes
 )
 

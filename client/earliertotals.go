@@ -25,7 +25,7 @@ import (
 // the ledger.
 type EarlierTotalsNode interface {
 	FigureNode
-	DayCommitments(ctx context.Context, from, sender string) (map[risk.Hash]bool, error)
+	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
 }
 
 // EarlierTotalsChange is a planned update of the earlier totals. [PlanEarlierTotals] creates it,

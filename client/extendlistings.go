@@ -244,8 +244,8 @@ func (run *importRun) setExceptionsOfExtended(waiting *waitingImport) error {
 	})
 }
 
-// visitCommands batches into commands the buffered records whose needsReport flag equals the
-// argument, and calls visit for each command.
+// visitCommands groups buffered records into commands and calls visit for each command. needsReport
+// selects either the records that must be reported or the records that were extended.
 func (waiting *waitingImport) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
 	err := waiting.records.visit(func(number int) bool { return waiting.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {

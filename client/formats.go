@@ -44,7 +44,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 }
 
 // claimPublished prepares a sanctions-list import for lifting entries that were removed from the
-// source. It brings the watch list, where uncertain aliases go, into scope. It also protects names
+// source. It lets the import lift uncertain aliases from the watch list too. It also protects names
 // that may be in an alias file that was not read.
 func (run *importRun) claimPublished(rows *RowReader) {
 	if run.subjects == nil {

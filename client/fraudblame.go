@@ -29,11 +29,11 @@ type blamer struct {
 	caseLife int64 // see [blame.CaseLife]
 
 	amountRules map[uint32][]string // IDs of amount rules, by rule set version
-	answers     map[string]*payerAnswers
+	histories   map[string]*payerHistory
 }
 
-// payerAnswers holds a payer's decisions within [blame.Window] of a fraud.
-type payerAnswers struct {
+// payerHistory holds a payer's decisions within [blame.Window] of a fraud.
+type payerHistory struct {
 	unusual      []*apiv1.Decision // unusual amounts, unless confirmed good
 	isIncomplete bool
 }
@@ -44,7 +44,7 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 		return nil, fmt.Errorf("read the policy: %w", err)
 	}
 	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLife: blame.CaseLife(policy),
-		amountRules: map[uint32][]string{}, answers: map[string]*payerAnswers{}}, nil
+		amountRules: map[uint32][]string{}, histories: map[string]*payerHistory{}}, nil
 }
 
 // skippedRepeated is the skip reason for a subject that was already reported from this file.
@@ -155,9 +155,9 @@ func isPlace(field subjectField, payment *apiv1.Decision) bool {
 // if no fraud happened there.
 func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.Asked, listings []*apiv1.Listing) (*blame.Finding, error) {
 	var frauds []blame.Fraud
-	for _, answers := range b.frauds {
-		for i, d := range answers {
-			if !hasSubject(d, field, tokens) || slices.ContainsFunc(answers[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
+	for _, decisions := range b.frauds {
+		for i, d := range decisions {
+			if !hasSubject(d, field, tokens) || slices.ContainsFunc(decisions[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
 				continue // a different place, or a duplicate decision
 			}
 			fraud, err := b.describeFraud(ctx, d)
@@ -189,51 +189,51 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 		fraud.LacksAnswers = true
 		return fraud, nil
 	}
-	payerPayments, err := b.answersTo(ctx, payer, fraud.At)
+	history, err := b.loadHistory(ctx, payer, fraud.At)
 	if err != nil {
 		return nil, err
 	}
-	fraud.LacksAnswers = payerPayments.isIncomplete
+	fraud.LacksAnswers = history.isIncomplete
 	addIfElsewhere := func(other *apiv1.Decision) {
 		if samePayer(payer, other) && !samePayee(d, other) {
 			fraud.OtherFrauds = append(fraud.OtherFrauds, paidAt(other))
 		}
 	}
-	for _, other := range payerPayments.unusual {
+	for _, other := range history.unusual {
 		addIfElsewhere(other)
 	}
-	for _, answers := range b.frauds {
-		for _, other := range answers {
+	for _, decisions := range b.frauds {
+		for _, other := range decisions {
 			addIfElsewhere(other)
 		}
 	}
 	return fraud, nil
 }
 
-// answersTo finds the payer's unusual amounts around paidAtMs. Such payments were never simply
+// loadHistory finds the payer's unusual amounts around paidAtMs. Such payments were never simply
 // allowed, so the many "allow" decisions are not searched.
-func (b *blamer) answersTo(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerAnswers, error) {
+func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
 	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
-	if payerPayments := b.answers[key]; payerPayments != nil {
-		return payerPayments, nil
+	if history := b.histories[key]; history != nil {
+		return history, nil
 	}
-	payerPayments, from := &payerAnswers{}, paidAtMs-blame.Window
+	history, from := &payerHistory{}, paidAtMs-blame.Window
 	request := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: paidAtMs + blame.Window}
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		payerPayments.isIncomplete = payerPayments.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
+		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
 			unusual, err := b.isUnusual(ctx, d)
 			if err != nil {
 				return err
 			}
 			if unusual && d.Found().GetResult() != "confirmed_good" {
-				payerPayments.unusual = append(payerPayments.unusual, d)
+				history.unusual = append(history.unusual, d)
 			}
 		}
 		return nil
 	})
-	b.answers[key] = payerPayments
-	return payerPayments, err
+	b.histories[key] = history
+	return history, err
 }
 
 // isUnusual reports whether the amount of a payment was unusual for its payer.

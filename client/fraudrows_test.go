@@ -45,28 +45,28 @@ func TestOnlyFraudAmongSameNumbersIsReported(t *testing.T) {
 }
 
 func TestOutcomeNamesShownPayment(t *testing.T) {
-	newAnswer := func(id string, subjects ...string) *apiv1.Decision {
+	newDecision := func(id string, subjects ...string) *apiv1.Decision {
 		d := decisionAbout(subjects...)
 		d.Id = id
 		return d
 	}
-	shown := newAnswer("1", "payee.merchant=A")
+	shown := newDecision("1", "payee.merchant=A")
 	for name, c := range map[string]struct {
-		answers []*apiv1.Decision
-		want    string
+		decisions []*apiv1.Decision
+		want      string
 	}{
-		"one payment has the number":   {[]*apiv1.Decision{shown, newAnswer("2", "payer.ip=X")}, "42"},
-		"two payments have the number": {[]*apiv1.Decision{shown, newAnswer("2", "payee.merchant=B"), newAnswer("3", "payee.merchant=A"), newAnswer("4", "payer.ip=X")}, "1 3"},
+		"one payment has the number":   {[]*apiv1.Decision{shown, newDecision("2", "payer.ip=X")}, "42"},
+		"two payments have the number": {[]*apiv1.Decision{shown, newDecision("2", "payee.merchant=B"), newDecision("3", "payee.merchant=A"), newDecision("4", "payer.ip=X")}, "1 3"},
 	} {
 		got := ""
-		for _, o := range OutcomesForPayment(shown, c.answers, &apiv1.PaymentOutcome{Result: "charged_back"}) {
+		for _, o := range OutcomesForPayment(shown, c.decisions, &apiv1.PaymentOutcome{Result: "charged_back"}) {
 			got += " " + o.TransactionId + o.DecisionId
 		}
 		if got != " "+c.want {
 			t.Errorf("%s: got outcomes for%s", name, got)
 		}
 	}
-	missing := newAnswer("1", "payee.merchant=A")
+	missing := newDecision("1", "payee.merchant=A")
 	missing.Payment.TransactionId = "null"
 	if got := OutcomesForPayment(missing, []*apiv1.Decision{missing}, &apiv1.PaymentOutcome{}); len(got) != 1 || got[0].DecisionId != "1" || got[0].TransactionId != "" {
 		t.Errorf("a payment without a number: %v", got)

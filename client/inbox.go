@@ -105,7 +105,8 @@ var notSharedReasons = func() map[string]string {
 
 // TellsOthers reports whether measures and findings on this entry are shared with other
 // institutions. That is the case if it concerns a single current listing of another institution,
-// rather than a whole import. A link is left out, because its acquirer must not appear in the ledger.
+// rather than a whole import. A link is the listing of a merchant's new number at another acquirer.
+// Links are excluded, because the ledger would then show that acquirer's ID next to the merchant.
 func TellsOthers(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }

@@ -15,11 +15,11 @@ import (
 type refusingSender struct {
 	refusals map[uint16]risk.Refusal
 	commands []int // number of listings in each command
-	fails    int   // the command that fails, counting from 1
+	failAt   int   // the command that fails, counting from 1
 }
 
 func (r *refusingSender) send(ids []risk.ListingID) (*apiv1.Receipt, error) {
-	if r.commands = append(r.commands, len(ids)); len(r.commands) == r.fails {
+	if r.commands = append(r.commands, len(ids)); len(r.commands) == r.failAt {
 		return nil, errors.New("the node is gone")
 	}
 	receipt := &apiv1.Receipt{Leaf: uint64(100 + len(r.commands))}
@@ -47,7 +47,7 @@ func TestListingsAreSplitIntoCommands(t *testing.T) {
 		"all listings are lifted":                    {refusingSender{}, []int{4, 4, 2}, 10, ""},
 		"some listings had already ended":            {refusingSender{refusals: map[uint16]risk.Refusal{1: risk.Ended, 9: risk.NothingToDo}}, []int{4, 4, 2}, 10, ""},
 		"one listing belongs to another institution": {refusingSender{refusals: map[uint16]risk.Refusal{4: risk.Ended, 5: risk.NotPermitted}}, []int{4, 4}, 8, "listing 41.5: not_permitted: "},
-		"the second command gets no answer":          {refusingSender{fails: 2}, []int{4, 4}, 4, "the node is gone"},
+		"the second command gets no answer":          {refusingSender{failAt: 2}, []int{4, 4}, 4, "the node is gone"},
 	} {
 		done := 0
 		all, err := SendInCommands(ids, 4, c.send, func(count int) { done = count })

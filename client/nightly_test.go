@@ -313,16 +313,16 @@ func TestFailedExtensionEndsTheImportAndLeavesNoFile(t *testing.T) {
 func TestRepublishExtendsTheListingsThatWereNotLost(t *testing.T) {
 	atNoon(t, func(t *testing.T) {
 		n := newNetwork(t)
-		kept := risk.ListingID{Leaf: importNightly(t, n, nil, makeRows(1, deviceRow)).From}
+		survivor := risk.ListingID{Leaf: importNightly(t, n, nil, makeRows(1, deviceRow)).From}
 		time.Sleep(day)
 		now, lostLeaf := time.Now().UnixMilli(), n.leaves
-		p := &risk.Extend{Size: lostLeaf + 1, Time: now, Expiry: now + 60*day.Milliseconds(), SourceDate: now, Listings: []risk.ListingID{kept, {Leaf: lostLeaf}}}
+		p := &risk.Extend{Size: lostLeaf + 1, Time: now, Expiry: now + 60*day.Milliseconds(), SourceDate: now, Listings: []risk.ListingID{survivor, {Leaf: lostLeaf}}}
 		signed, err := n.author().Sign(p, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got, err := client.Republish(t.Context(), n.author(), []client.LostCommand{{Leaf: lostLeaf, Signed: signed}})
-		l, loadErr := risk.LoadListing(n, kept)
+		l, loadErr := risk.LoadListing(n, survivor)
 		if err != nil || loadErr != nil || got != (client.RepublishResult{Accepted: 1, NotSendable: 1}) || l.Item.Expiry != p.Expiry {
 			t.Errorf("%+v, %v; the listing is %+v, %v", got, err, l, loadErr)
 		}

@@ -49,7 +49,7 @@ func TestOwnRequestsGoOnlyToOwnNodes(t *testing.T) {
 		t.Errorf("%s answers while our node is down, want %s", got, hubNode.address)
 	}
 	if _, err := c.Overrides(t.Context()); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), ownNode.address) {
-		t.Errorf("exceptions while our node is down: %v; want that %s does not answer", err, ownNode.address)
+		t.Errorf("exceptions while our node is down: %v; want an Unavailable error from %s", err, ownNode.address)
 	}
 	listener, err := net.Listen("tcp", ownNode.address)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // advances in fixed steps. A second import within the same step changes nothing, and an import in a
 // later step renews the listings.
 
-// longestStep is just under a day, in milliseconds. It is prime, so that files created on different
-// hours never produce the same source date.
+// longestStep is just under a day, in milliseconds. It is prime, so that two files whose timestamps
+// differ by whole hours do not produce the same source date.
 const longestStep = 86_399_993
 
 // renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves

@@ -46,7 +46,7 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 	if err != nil || first != filepath.Join(dir, "acme.seal") {
 		t.Fatal(first, err)
 	}
-	if again, same, err := p.AddSealingKey(file, nil); err != nil || again != first || string(same.Public) != string(set.Public) {
+	if again, reused, err := p.AddSealingKey(file, nil); err != nil || again != first || string(reused.Public) != string(set.Public) {
 		t.Errorf("%s, %v: a second key was made", again, err)
 	}
 	next, _, err := p.AddSealingKey(file, set.Public)

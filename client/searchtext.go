@@ -83,7 +83,7 @@ const longestGroup = 4
 // case the text was copied from a sentence.
 func cleanSearchLine(line string) string {
 	for {
-		cleaned := strings.TrimRight(listfile.NormaliseText(line), ".,;:!?…、 ") // normalisation folded all marks but 。 to ASCII
+		cleaned := strings.TrimRight(listfile.NormaliseText(line), ".,;:!?…、 ")
 		if cleaned = strings.TrimSuffix(cleaned, "。"); cleaned == line {
 			return cleaned
 		}

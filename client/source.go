@@ -51,8 +51,8 @@ func (run *importRun) markSource() {
 	run.Template.Item.Origin = current
 }
 
-// claimAndKey is like the function of the same name, but replaces a former origin with the current
-// one.
+// claimAndKey wraps the package-level claimAndKey, and replaces a former origin of the list with
+// its current origin.
 func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
 	c, key, err = claimAndKey(l)
 	if current, isOlder := run.sources[c.origin]; isOlder {

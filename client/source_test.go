@@ -47,7 +47,7 @@ func TestSourceOfIgnoresDigits(t *testing.T) {
 }
 
 // Older programs reported the identifiers of a public list as the institution's own reports.
-func TestCopyReplacesOldOwnCase(t *testing.T) {
+func TestCopyOfPublicListReplacesOwnListing(t *testing.T) {
 	network := newNetwork(t)
 	newSource(t, network, risk.KindIP).importList("198.51.100.1\n198.51.100.2\n")
 	source := newSource(t, network, risk.KindIP, "origin", "copy:ipsum")

@@ -92,7 +92,7 @@ const maxPlanTries = 10
 
 // PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
 // progress is not nil, it is called with the number of reports found so far.
-func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(collector int)) (*UndoPlan, error) {
+func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
 	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
@@ -276,8 +276,8 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 // Changes returns the number of reports that the undo changes.
 func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReinstate) }
 
-// InForce and Suspended count the current reports whose content comes from the range, by state. The
-// hub can suspend the former and resume the latter.
+// InForce and Suspended count the current reports whose content comes from the range. The hub can
+// suspend the reports that are in force, and resume the suspended reports.
 func (p *UndoPlan) InForce() int   { return len(p.inForce) }
 func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 

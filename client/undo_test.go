@@ -101,7 +101,7 @@ func TestImportResultHasUndoRange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	im := client.Importer{Template: report, Keys: source.keys, InFlight: 1, To: &cancelledSender{Sender: network.author(), cancel: cancel}}
+	im := client.Importer{Template: report, Keys: source.keys, InFlight: 1, To: &cancellingSender{Sender: network.author(), cancel: cancel}}
 	result, err := im.Run(ctx, rows)
 	if err == nil || result.Accepted != risk.MaxItems || result.UndoCommand() != client.UndoCommand(3, 4) {
 		t.Errorf("interrupted import: %d accepted, %q, %v", result.Accepted, result.UndoCommand(), err)
@@ -144,15 +144,15 @@ func (s *interruptingSender) Do(ctx context.Context, p risk.Params, items []risk
 	return nil, ctx.Err()
 }
 
-// cancelledSender cancels the context during the first command, but still answers it.
-type cancelledSender struct {
+// cancellingSender cancels the context during the first command, but still answers it.
+type cancellingSender struct {
 	client.Sender
 	cancel context.CancelFunc
 }
 
-func (i *cancelledSender) Do(ctx context.Context, p risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
-	i.cancel()
-	return i.Sender.Do(ctx, p, items, bodies)
+func (s *cancellingSender) Do(ctx context.Context, p risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+	s.cancel()
+	return s.Sender.Do(ctx, p, items, bodies)
 }
 
 // importedLeaves returns the change stream for an import that created the given number of listings

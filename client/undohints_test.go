@@ -9,8 +9,8 @@ import (
 )
 
 // changesOfCommand returns a node's message for one command.
-func changesOfCommand(leaf uint64, at time.Duration, source string, changes ...*apiv1.ListingChange) *apiv1.ListChangesResponse {
-	return &apiv1.ListChangesResponse{Leaf: leaf, AtMs: 1 + at.Milliseconds(), Source: source, Changes: changes}
+func changesOfCommand(leaf uint64, offset time.Duration, source string, changes ...*apiv1.ListingChange) *apiv1.ListChangesResponse {
+	return &apiv1.ListChangesResponse{Leaf: leaf, AtMs: 1 + offset.Milliseconds(), Source: source, Changes: changes}
 }
 
 // The plan warns if a later import repeated some listings, since that import must be rerun after

@@ -20,7 +20,7 @@ const sheetLineStep = 10_000_000
 // laterSheet is a sheet that is read after the first sheet.
 type laterSheet struct {
 	*RowReader
-	columnIndexes []int // maps the first sheet's columns to this sheet's
+	columnIndexes []int // index here of each column of the first sheet
 }
 
 // openOtherSheets opens the remaining sheets up front, so that an import detects mismatched columns

@@ -29,7 +29,7 @@ var (
 	// expires".
 	permanentDate = regexp.MustCompile(`^(2099|[3-9][0-9]{3})[-/.年]?12[-/.月]?31`)
 	// ambiguousPeriod matches a number followed by m, which could mean months or minutes.
-	// ParsePeriod takes a lower-case m as minutes if the number is above 60.
+	// A number above 60 with a lower-case m is accepted as a Go duration, which the caller parses.
 	ambiguousPeriod = regexp.MustCompile(`^([0-9]{1,2})(m|M)$`)
 )
 

@@ -22,8 +22,8 @@ func TestPeriodsAreParsed(t *testing.T) {
 			t.Errorf("%q is read as a period that ends on %v (%v)", text, got, err)
 		}
 	}
-	for text, cure := range map[string]string{"1m": "write 1mo or 1min", "12M": "write 12mo or 12min", "30m": "write 30mo or 30min"} {
-		if _, isPeriod, err := ParsePeriod(text, now); !isPeriod || err == nil || !strings.Contains(err.Error(), cure) {
+	for text, wantHint := range map[string]string{"1m": "write 1mo or 1min", "12M": "write 12mo or 12min", "30m": "write 30mo or 30min"} {
+		if _, isPeriod, err := ParsePeriod(text, now); !isPeriod || err == nil || !strings.Contains(err.Error(), wantHint) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}

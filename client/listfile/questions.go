@@ -8,8 +8,8 @@ import (
 
 // A column title can be a yes-or-no question about the row, such as is_fraud, blacklisted or 是否涉案.
 
-// accusations are question topics for which "no" means that the row is not imported. The words in
-// listedStates work the same way.
+// accusations are the topics of such questions, like "fraud". If the answer is "no", the row is not
+// imported. The words in listedStates can be used as topics too.
 var accusations = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
 	"fraud fraudulent confirmed_fraud scam suspicious suspect suspected confirmed reported high_risk")
 

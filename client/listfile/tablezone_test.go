@@ -6,24 +6,24 @@ import (
 )
 
 func TestTimeZoneOfTableIsUsed(t *testing.T) {
-	const at = "2026-12-21 18:00:00"
+	const timestamp = "2026-12-21 18:00:00"
 	for table, want := range map[string]string{
-		"ip,时间(UTC)\n192.0.2.1," + at:                       "2026-12-21T18:00:00Z",
-		"ip,交易时间（北京时间）\n192.0.2.1," + at:                    "2026-12-21T18:00:00+08:00",
-		"ip,Time (GMT+09:30)\n192.0.2.1," + at:              "2026-12-21T18:00:00+09:30",
-		"ip,时间(东八区)\n192.0.2.1," + at:                       "2026-12-21T18:00:00+08:00",
-		"ip,时间(西五区)\n192.0.2.1," + at:                       "2026-12-21T18:00:00-05:00",
-		"时间均为UTC\nip,时间\n192.0.2.1," + at:                   "2026-12-21T18:00:00Z",
-		"Times are in Asia/Tokyo\nip,time\n192.0.2.1," + at: "2026-12-21T18:00:00+09:00",
-		"ip,时间,时区\n192.0.2.1," + at + ",UTC":                "2026-12-21T18:00:00Z",
-		"ip,时间,时区\n192.0.2.1," + at + ",+8":                 "2026-12-21T18:00:00+08:00",
-		"ip,时间,time zone\n192.0.2.1," + at + ",Asia/Seoul":  "2026-12-21T18:00:00+09:00",
-		"ip,时间(UTC)\n192.0.2.1,2026-12-21T18:00:00+08:00":   "2026-12-21T18:00:00+08:00",
-		"ip,时间,时区\n192.0.2.1," + at + ",CST":                "error",
-		"ip,时间,时区\n192.0.2.1," + at + ",本地":                 "error",
-		"ip,时间(UTC),时区\n192.0.2.1," + at + ",+8":            "error",
-		"ip,时间(CST)\n192.0.2.1," + at:                       "refused",
-		"时间为UTC\nip,时间(北京时间)\n192.0.2.1," + at:              "refused",
+		"ip,时间(UTC)\n192.0.2.1," + timestamp:                       "2026-12-21T18:00:00Z",
+		"ip,交易时间（北京时间）\n192.0.2.1," + timestamp:                    "2026-12-21T18:00:00+08:00",
+		"ip,Time (GMT+09:30)\n192.0.2.1," + timestamp:              "2026-12-21T18:00:00+09:30",
+		"ip,时间(东八区)\n192.0.2.1," + timestamp:                       "2026-12-21T18:00:00+08:00",
+		"ip,时间(西五区)\n192.0.2.1," + timestamp:                       "2026-12-21T18:00:00-05:00",
+		"时间均为UTC\nip,时间\n192.0.2.1," + timestamp:                   "2026-12-21T18:00:00Z",
+		"Times are in Asia/Tokyo\nip,time\n192.0.2.1," + timestamp: "2026-12-21T18:00:00+09:00",
+		"ip,时间,时区\n192.0.2.1," + timestamp + ",UTC":                "2026-12-21T18:00:00Z",
+		"ip,时间,时区\n192.0.2.1," + timestamp + ",+8":                 "2026-12-21T18:00:00+08:00",
+		"ip,时间,time zone\n192.0.2.1," + timestamp + ",Asia/Seoul":  "2026-12-21T18:00:00+09:00",
+		"ip,时间(UTC)\n192.0.2.1,2026-12-21T18:00:00+08:00":          "2026-12-21T18:00:00+08:00",
+		"ip,时间,时区\n192.0.2.1," + timestamp + ",CST":                "error",
+		"ip,时间,时区\n192.0.2.1," + timestamp + ",本地":                 "error",
+		"ip,时间(UTC),时区\n192.0.2.1," + timestamp + ",+8":            "error",
+		"ip,时间(CST)\n192.0.2.1," + timestamp:                       "refused",
+		"时间为UTC\nip,时间(北京时间)\n192.0.2.1," + timestamp:              "refused",
 	} {
 		r, err := openTable(table+"\n", RowOptions{Fields: []string{"ip", "time"}})
 		if err != nil {
@@ -45,10 +45,10 @@ func TestTimeZoneOfTableIsUsed(t *testing.T) {
 		}
 	}
 	o := RowOptions{Fields: []string{"ip", "time"}, Zone: time.FixedZone("", 8*60*60)}
-	if _, err := openTable("ip,时间(UTC)\n192.0.2.1,"+at+"\n", o); err == nil {
+	if _, err := openTable("ip,时间(UTC)\n192.0.2.1,"+timestamp+"\n", o); err == nil {
 		t.Error("--zone is accepted although it contradicts the title")
 	}
-	if _, err := openTable("ip,时间(北京时间)\n192.0.2.1,"+at+"\n", o); err != nil {
+	if _, err := openTable("ip,时间(北京时间)\n192.0.2.1,"+timestamp+"\n", o); err != nil {
 		t.Error(err)
 	}
 }
