@@ -84,7 +84,7 @@ func New(config Config) (*Client, error) {
 	}
 	for _, file := range []struct{ key, path string }{{"ca", config.CA}, {"certificate", config.Certificate}, {"key", config.Key}} {
 		if file.path == "" {
-			return nil, bilingual.Errorf("缺少 %s：请填写 PEM 文件的路径", "%s: is missing; name the PEM file", file.key)
+			return nil, bilingual.Errorf("缺少 %s：请填写 PEM 文件的路径", "%s: is missing; give the path of the PEM file", file.key)
 		}
 	}
 	files, err := identity.OpenOwnFiles(identity.Files{CA: config.CA, Certificate: config.Certificate, Key: config.Key})
@@ -115,7 +115,7 @@ func institutionName(files *identity.OwnFiles, configured string) (string, error
 	id, _ := identity.FromCertificate(files.Current().Certificate.Leaf)
 	switch {
 	case id.Institution == "" && configured == "":
-		return "", bilingual.Errorf("缺少机构名称：证书 %s 中没有机构名称，请填写 institution", "institution: is missing, and the certificate %s does not name it; give the name of your institution", files.Certificate)
+		return "", bilingual.Errorf("缺少机构名称：证书 %s 中没有机构名称，请填写 institution", "institution: is missing, and the certificate %s does not contain it; give the name of your institution", files.Certificate)
 	case id.Institution == "":
 		return configured, nil
 	case configured != "" && configured != id.Institution:

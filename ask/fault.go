@@ -111,7 +111,7 @@ func (n *node) responseError(status int, body []byte) error {
 			return &nodeError{state: unready, error: fmt.Errorf("%s: %s", n.address, strings.TrimSpace(string(body)))}
 		}
 		return &nodeError{state: unready, retryAfter: noRetry, error: bilingual.Errorf("%s 返回了 HTTP %d：请核对 listen.http 地址，并升级旧版本的节点",
-			"%s answers with HTTP %d; check that the address is the listen.http of a node, and update a node that is older than this program", n.address, status)}
+			"%s answers with HTTP %d; check that the address is the listen.http of a node, and update the node if it is older than this program", n.address, status)}
 	}
 	switch protoErr.Code {
 	case "resource_exhausted":

@@ -163,7 +163,7 @@ func (n *node) waitForSlot(ctx context.Context, remainingNodes int) error {
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	return &nodeError{state: ready, error: bilingual.Errorf("向节点 %s 同时提出的查询过多", "too many questions at once for %s", n.address)}
+	return &nodeError{state: ready, error: bilingual.Errorf("向节点 %s 同时提出的查询过多", "too many concurrent requests to %s", n.address)}
 }
 
 // probeState queries the node's readiness endpoint.

@@ -51,7 +51,7 @@ func Open(path string) (*Client, error) {
 func readProfile(path string) (Config, error) {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return Config{}, bilingual.Errorf("文件不存在", "there is no such file; name the profile of an institution")
+		return Config{}, bilingual.Errorf("文件不存在", "there is no such file; give the path of your institution's profile")
 	}
 	if err != nil {
 		return Config{}, err
