@@ -66,7 +66,7 @@ func Public(private []byte) ([]byte, error) {
 	return key.PublicKey().Bytes(), nil
 }
 
-var errKey = errors.New("sealing key: is no X25519 key of 32 bytes; make one with risknet key seal")
+var errKey = errors.New("sealing key: is not an X25519 key of 32 bytes; make one with risknet key seal")
 
 // Seal encrypts a text for the holders of these public keys.
 func Seal(text []byte, readers ...[]byte) ([]byte, error) {
@@ -81,9 +81,9 @@ func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
 func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 	switch {
 	case len(readers) == 0 || len(readers) > MaxReaders:
-		return nil, fmt.Errorf("words: have %d readers; 1 to %d are possible", len(readers), MaxReaders)
+		return nil, fmt.Errorf("words: have %d readers; 1 to %d are allowed", len(readers), MaxReaders)
 	case len(text) > maxBytes:
-		return nil, fmt.Errorf("words: have %d bytes; at most %d are allowed. Keep the papers where they are, and name them", len(text), maxBytes)
+		return nil, fmt.Errorf("words: have %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
 	}
 	key := make([]byte, contentKeyBytes)
 	_, _ = rand.Read(key) // it never fails
@@ -153,7 +153,7 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 // ErrNotForYou means that none of the given keys can decrypt the body.
 var ErrNotForYou = errors.New("words: are sealed for others, or for a key that you do not have any more; see sealing_keys in your profile")
 
-var errBroken = errors.New("words: are broken; ask another node")
+var errBroken = errors.New("words: are damaged; ask another node")
 
 // Open decrypts a body for the holder of one of these private keys.
 func Open(body []byte, private ...[]byte) ([]byte, error) {
