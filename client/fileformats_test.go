@@ -125,7 +125,7 @@ func TestFormDescribesDetectedFormat(t *testing.T) {
 func TestOtherFilesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n<!DOCTYPE html><html><body>503</body></html>\n": "web page",
-		"phone,delistd\n13800138000,\n":                    "if delisted is meant",
+		"phone,delistd\n13800138000,\n":                    "if you mean delisted",
 		"first,second\n1,2\n":                              "is not a field",
 	} {
 		_, err := client.NewRowReader(strings.NewReader(text), client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields()})

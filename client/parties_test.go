@@ -102,9 +102,9 @@ func TestWhatTheTreasurysListNames(t *testing.T) {
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2 reference=3",
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN3 reference=3",
 		"5 person=name/Tale LONG reference=5",
-		"5 5: Passport TX9! the remarks end here after 1000 characters, within a word; list it by hand",
+		"5 5: Passport TX9! the remarks are cut off here after 1000 characters; list it by hand",
 		"5 email=long@example.com reference=5",
-		`6 6,"SHORT"! the record has 2 columns; one of sdn.csv has 12, and one of alt.csv 5`,
+		`6 6,"SHORT"! the record has 2 columns; records of sdn.csv have 12, and records of alt.csv have 5`,
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got\n%s\n(%v), want\n%s", strings.Join(got, "\n"), err, strings.Join(want, "\n"))

@@ -85,7 +85,7 @@ func TestAliasFileOfTreasuryIsRead(t *testing.T) {
 	want := []string{
 		"1 person=name/Nik SAMPLE reference=2",
 		"3 company=name/EXWEB reference=3",
-		"6 9: NOBODY, Known! sdn.csv has no record 9; fetch both files on one day",
+		"6 9: NOBODY, Known! sdn.csv has no record 9; fetch both files on the same day",
 	}
 	for name, text := range map[string]string{"aliases after the records": sdn + "\n\x1a\n" + alt, "aliases before the records": alt + "\n\x1a\n" + sdn, "files joined by cat": sdn + "\x1a" + alt} {
 		rows, err := partyRows(t, client.FormatOFAC, text)

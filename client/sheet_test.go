@@ -138,7 +138,7 @@ func TestOtherSheetsAreNamedAndReadable(t *testing.T) {
 	if got, want := read("all"), "说明: 2 0102/7211|x 20000002 0102/7212|y"; got != want {
 		t.Errorf("all sheets: %s, want %s", got, want)
 	}
-	if _, err := client.NewRowReader(strings.NewReader("merchant\n0102/7211\n"), o); err == nil || !strings.Contains(err.Error(), "no workbook") {
+	if _, err := client.NewRowReader(strings.NewReader("merchant\n0102/7211\n"), o); err == nil || !strings.Contains(err.Error(), "not a workbook") {
 		t.Errorf("a sheet name for a text file is accepted: %v", err)
 	}
 }

@@ -132,7 +132,7 @@ func (r *RowReader) refuseMisspelt(title, field string, o *RowOptions) error {
 		return nil
 	}
 	return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q；如指 %s，请改用该名称，否则请用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q is not a field; if %s is meant, write that, and if not, name the columns to use with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
+		"line %d: header: %q is not a field; if you mean %s, write that, and if not, name the columns to use with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
 }
 
 // refuseSecondColumn returns the error for a second column with the same payment field. It returns

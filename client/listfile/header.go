@@ -50,13 +50,13 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	firstLine := strings.ToLower(strings.TrimSpace(lines[firstIndex]))
 	switch {
 	case strings.HasPrefix(firstLine, "<!doctype html") || strings.HasPrefix(firstLine, "<html"):
-		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: is a web page and no list; fetch the list again, or save it as text")
+		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: is a web page, not a list; fetch the list again, or save it as text")
 	case (firstLine == "[" || strings.HasPrefix(firstLine, "[{")) && (o.Guess || r.format == FormatNDJSON):
-		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: is one JSON array; write its objects a line each, as jq -c '.[]' does")
+		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: is one JSON array; write one object per line, as jq -c '.[]' does")
 	case !o.Guess:
 	case countedLine.MatchString(lines[firstIndex]):
 		return bilingual.Errorf("文件：每个标识后带有计数，格式为 IPsum，请使用 --format ipsum",
-			"file: has a count behind each identifier, as IPsum's list has; say --format ipsum")
+			"file: has a count after each identifier, like the IPsum list; say --format ipsum")
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
 	case len(o.Columns) > 0 || isTable(lines[firstIndex:], r.remarks.isKnownTitle):

@@ -100,7 +100,7 @@ func (r *RowReader) readObject(row *Row, text string) (isListed bool) {
 		col, ok := r.keyIndexes[key]
 		switch text, isScalar := scalarText(value); {
 		case ok && !isScalar && r.isUsedColumn(col):
-			row.setError(bilingual.Errorf("%s：须为文本或数字", "%s: must be a text or a number", key))
+			row.setError(bilingual.Errorf("%s：须为文本或数字", "%s: must be a string or a number", key))
 			return true
 		case ok:
 			fields[col] = text
@@ -151,7 +151,7 @@ func (r *RowReader) lateField(key string) string {
 	return field
 }
 
-var errNotObject = bilingual.Errorf("不是 JSON 对象，请每行写一个对象", "not a JSON object; write one object a line")
+var errNotObject = bilingual.Errorf("不是 JSON 对象，请每行写一个对象", "not a JSON object; write one object per line")
 
 // decodeObject decodes a line key by key in order to detect duplicate keys. json.Unmarshal would
 // silently keep the last value.
@@ -181,7 +181,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 		return nil, errNotObject
 	}
 	if _, err := decoder.Token(); !isEnd(err) {
-		return nil, bilingual.Errorf("该行有多个 JSON 对象，请每行写一个对象", "the line has more than one JSON object; write one object a line")
+		return nil, bilingual.Errorf("该行有多个 JSON 对象，请每行写一个对象", "the line has more than one JSON object; write one object per line")
 	}
 	return object, nil
 }

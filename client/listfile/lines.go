@@ -84,7 +84,7 @@ func (r *lineReader) next() (line, error) {
 	raw = bytes.TrimSuffix(bytes.TrimSuffix(raw, []byte("\n")), []byte("\r"))
 	l := line{number: r.number}
 	if len(raw) > maxLineBytes {
-		l.fault = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; give one record a line", maxLineBytes)
+		l.fault = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; give one record per line", maxLineBytes)
 		raw = raw[:128]
 	}
 	l.text = string(raw)

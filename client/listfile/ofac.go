@@ -88,7 +88,7 @@ func (r *sdnReader) record() (record, error) {
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
 		rec.fault = bilingual.Errorf("该记录有 %d 列，而 sdn.csv 为 %d 列、alt.csv 为 %d 列",
-			"the record has %d columns; one of sdn.csv has %d, and one of alt.csv %d", len(rec.fields), sdnColumns, altColumns)
+			"the record has %d columns; records of sdn.csv have %d, and records of alt.csv have %d", len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
@@ -117,7 +117,7 @@ func (r *sdnReader) aliasParty(a sdnAlias) party {
 	switch kind, isKnown := r.kinds[a.number]; {
 	case !isKnown:
 		p.ids = []identifier{{text: a.name, fault: bilingual.Errorf("sdn.csv 中没有记录 %s，请在同一天获取这两个文件",
-			"sdn.csv has no record %s; fetch both files on one day", a.number)}}
+			"sdn.csv has no record %s; fetch both files on the same day", a.number)}}
 	case kind == 0:
 		p.ids = []identifier{{text: a.name, leftOut: leftOutShip}}
 	case kind == risk.KindPerson:
@@ -152,7 +152,7 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
 		p.ids = append(p.ids, identifier{text: items[n], fault: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
-			"the remarks end here after %d characters, within a word; list it by hand", sdnMaxRemarks)})
+			"the remarks are cut off here after %d characters; list it by hand", sdnMaxRemarks)})
 		items = items[:n]
 	}
 	nearCountries := programmeCountries(programme)

@@ -177,7 +177,7 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	case len(countries) == 0:
 		err = bilingual.Errorf("无法判断签发国家", "it is not clear which country issued this")
 	case number == "":
-		err = bilingual.Errorf("号码夹在文字中", "the number stands among words")
+		err = bilingual.Errorf("号码夹在文字中", "the number cannot be separated from the words around it")
 	}
 	if err != nil {
 		id.fault = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, err, form)

@@ -174,7 +174,7 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	}
 	victimTitle := r.Columns[victimIndex].Name
 	if otherTitle != "" {
-		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q has identifiers of victims, and %q has not; import the file once for each of the two columns", victimTitle, otherTitle)
+		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q has identifiers of victims, but %q does not; import the file once for each of the two columns", victimTitle, otherTitle)
 	}
 	role := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "role" })
 	if role < 0 {

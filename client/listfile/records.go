@@ -29,7 +29,7 @@ func (r *RowReader) readRecord() (row Row, isListed bool, err error) {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}
 		if len(rec.fields) != r.width {
-			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields and the header %d; give each column a value or nothing", len(rec.fields), r.width))
+			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields and the header %d; give each column a value or leave it empty", len(rec.fields), r.width))
 			return row, true, nil
 		}
 	}
@@ -77,7 +77,7 @@ func (r *RowReader) sheetError(rec *record) error {
 			case col < merged.left || col > merged.right:
 			case isAmount(r.Columns[i]) && merged.bottom > merged.top:
 				return bilingual.Errorf("%s：单元格 %s 已合并，无法判断各行金额，请取消合并并逐行填写",
-					"%s: the cells %s are merged, and nobody can tell the amount of each row; unmerge them and write each amount", FieldName(r.Columns[i].Field), &merged)
+					"%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and write each amount", FieldName(r.Columns[i].Field), &merged)
 			case col > merged.left && slices.Contains(r.columnIndexes, merged.left):
 				return bilingual.Errorf("%s：单元格 %s 跨列合并，请取消合并并逐列填写",
 					"%s: the cells %s are merged over several columns; unmerge them and fill each", FieldName(r.Columns[i].Field), &merged)

@@ -68,7 +68,7 @@ func (r *RowReader) nextRow() (record, error) {
 			r.countLeftOut()
 		case otherTableRow:
 			rec.fault = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
-				"a table with other columns begins in line %d; save it as a file of its own", r.remarks.otherTableLine)
+				"a table with other columns begins in line %d; save it as a separate file", r.remarks.otherTableLine)
 			return rec, nil
 		default:
 			return rec, nil

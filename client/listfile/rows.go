@@ -189,7 +189,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 			return nil, err
 		}
 		if r.OtherSheets = r.lines.otherSheets; o.Sheet != "" && r.lines.sheet == "" {
-			return nil, bilingual.Errorf("该文件不是工作簿，没有工作表，请去掉 --sheet", "sheet: the file is no workbook and has no sheets; leave --sheet out")
+			return nil, bilingual.Errorf("该文件不是工作簿，没有工作表，请去掉 --sheet", "sheet: the file is not a workbook and has no sheets; leave --sheet out")
 		}
 	}
 	if err := o.validateColumns(); err != nil {
@@ -405,7 +405,7 @@ func (r *RowReader) readValue(row *Row, text string) {
 func readIPsum(row *Row, text string) {
 	parts := strings.Fields(text)
 	if len(parts) > 2 {
-		row.setError(bilingual.Errorf("该行内容多于一个标识和一个计数，请按 标识<TAB>计数 填写", "more than an identifier and a count stand on the line; write IDENTIFIER<TAB>COUNT"))
+		row.setError(bilingual.Errorf("该行内容多于一个标识和一个计数，请按 标识<TAB>计数 填写", "the line has more than an identifier and a count; write IDENTIFIER<TAB>COUNT"))
 		return
 	}
 	if len(parts) == 2 {

@@ -173,7 +173,7 @@ func (s *sheetRows) readCells(l *line) error {
 			continue
 		}
 		if size += len(text); size > maxLineBytes {
-			l.fault, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row has more than %d bytes; give one record a row", maxLineBytes), nil
+			l.fault, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row has more than %d bytes; give one record per row", maxLineBytes), nil
 			continue
 		}
 		for len(l.cells) <= column {

@@ -133,7 +133,7 @@ func parseTimeNumber(text string, n int64, zone *time.Location) (Span, error) {
 	if day, err := time.Parse("20060102", text); err == nil && day.UnixMilli() >= 0 && day.Year() < 2200 {
 		return daySpan(day, zone), nil
 	}
-	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q may be a time in several ways, or none; write 2026-01-31, or milliseconds since 1970", text)
+	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write 2026-01-31, or milliseconds since 1970", text)
 }
 
 // parseSheetTime converts a fractional spreadsheet day number, rounding to the second.

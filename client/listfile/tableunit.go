@@ -142,7 +142,7 @@ func (r *RowReader) addUnitToTitles() error {
 		}
 		if c.Field == "amount_decimal" && r.unit.word == fenUnit {
 			return bilingual.Errorf("列 %q 以元为单位，而表中注明金额以分为单位。请按 12.50 填写各金额，或使用 --column '%s=amount'",
-				"column: %q is in the currency itself, and the table says that its amounts are in fen; write out each amount, such as 12.50, or say --column '%s=amount'", c.Name, c.Name)
+				"column: %q is in major units, but the table says that its amounts are in fen; write out each amount, such as 12.50, or say --column '%s=amount'", c.Name, c.Name)
 		}
 		c.Name += "(" + r.unit.word + ")"
 		r.isInYuan = r.isInYuan || c.Field == "amount" && r.unit.word != fenUnit
@@ -222,5 +222,5 @@ func (r *RowReader) checkUnitRemark(rec *record) (isRemark bool, err error) {
 		return unit != "", nil
 	}
 	return true, bilingual.Errorf("%v：第 %d 行注明单位为%s，而此前的金额未按该单位读取，请在表头注明单位，例如 金额(%s)",
-		"%w: line %d says %s, and the amounts before it were not read so; write the unit into their title, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
+		"%w: line %d says %s, and the amounts before it were not read in that unit; write the unit into their title, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
 }

@@ -35,8 +35,8 @@ type otherSheets struct {
 }
 
 var (
-	errPicture  = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: is a picture and no list; get the list as a workbook or as text")
-	errDocument = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: is a PDF document and no list; get the list as a workbook or as text")
+	errPicture  = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: is a picture, not a list; get the list as a workbook or as text")
+	errDocument = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: is a PDF document, not a list; get the list as a workbook or as text")
 	// fileErrors maps the magic bytes of commonly mistaken file types to helpful errors.
 	fileErrors = map[string]error{"%PDF-": errDocument, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture}
 )

@@ -41,7 +41,7 @@ var (
 	errBook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
 		"file: is an archive or a damaged .xlsx workbook; unpack it, or save the list as CSV")
 	errBigBook = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
-		"file: is a workbook of more than %d MiB, or one that unpacks to more than a table does; save the list as CSV", maxBookBytes>>20)
+		"file: is a workbook of more than %d MiB, or is too large when unpacked; save the list as CSV", maxBookBytes>>20)
 	errLongCell = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
 		"file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
 	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no sheet with cells")
