@@ -49,7 +49,7 @@ func (a Amounts) parseMinor(text string) (int64, error) {
 	case a == "" && decimals != "":
 		return 0, bilingual.Errorf("%q 有小数，%v", "%q has decimals, %w", text, errNoUnit)
 	case a == "" && number != normalised:
-		return 0, bilingual.Errorf("%q 带有货币符号，%v", "%q has the sign of a currency, %w", text, errNoUnit)
+		return 0, bilingual.Errorf("%q 带有货币符号，%v", "%q has a currency sign, %w", text, errNoUnit)
 	case strings.Trim(decimals, "0") != "" && a == AmountsFen:
 		return 0, bilingual.Errorf("%q 不是以分为单位的整数", "%q is not a whole number of fen", text)
 	case a == AmountsYuan:

@@ -33,7 +33,7 @@ func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*ap
 // explainBrake rewords the error from a node that predates the brake.
 func explainBrake(err error) error {
 	if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
-		return fmt.Errorf("endpoint: the node at %s is of an older release and has no brake; update it, or ask another with --endpoint", call.Address)
+		return fmt.Errorf("endpoint: the node at %s runs an older release and has no brake; update it, or ask another with --endpoint", call.Address)
 	}
 	return err
 }

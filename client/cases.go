@@ -23,7 +23,7 @@ const SourcesProtocol = 3
 
 var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留一个，或请清算机构将网络协议升级到 3，此后按一个案件处理",
 	"the record names two identifiers; give only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), "+
-		"from which on they are one case")
+		"which treats them as one case")
 
 var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "the record names no identifier: the columns that are mapped to kinds are all empty; give one a value")
 
@@ -51,7 +51,7 @@ func (r *Report) subjects() ([]token.Subject, error) {
 		}
 		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind }) {
 			return nil, bilingual.Errorf("%s：该行有两个，每个案件每种标识只能有一个，请将另一个单独报送",
-				"%s: the record names two; a case has one identifier of each kind, so put the other into a record of its own", s.Kind)
+				"%s: the record names two; a case has one identifier of each kind, so put the other into a separate record", s.Kind)
 		}
 		subjects = append(subjects, s)
 	}

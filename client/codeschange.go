@@ -166,7 +166,7 @@ func (c *CodesChange) mustFind(raw string) (int, error) {
 func validateNameCount(institution *risk.InstitutionCode) error {
 	if len(institution.Names) > risk.MaxInstitutionNames {
 		return bilingual.Errorf("%s 将有 %d 个名称，最多 %d 个，请用 risknet institution code retire --wrong 去掉一个",
-			"name: %s would have %d names; at most %d are allowed, so take one out with risknet institution code retire --wrong", institution.Code(), len(institution.Names), risk.MaxInstitutionNames)
+			"name: %s would have %d names; at most %d are allowed, so remove one with risknet institution code retire --wrong", institution.Code(), len(institution.Names), risk.MaxInstitutionNames)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func ExplainActRefusal(name string) error {
 			"only the reporter of the listing can answer, only the institution that filed the complaint can send papers or cancel it, and only the hub can decide")
 	case risk.TooMany.String():
 		return bilingual.Errorf("补充材料仅可要求一次，且须在答复期限之前；申诉内容的共享次数有限",
-			"papers can be requested only once, and only before the answer is due; words can be shared only a few times")
+			"papers can be requested only once, and only before the answer is due; a complaint's texts can be shared only a few times")
 	}
 	return nil
 }

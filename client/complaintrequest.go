@@ -75,7 +75,7 @@ func ValidatePassedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	id, err := ParseReceipt(receipt)
 	if err == nil && id.String() != c.Id {
-		err = bilingual.Errorf("受理编号：属于另一件异议申诉，请核对", "receipt: belongs to another complaint; compare its digits")
+		err = bilingual.Errorf("受理编号：属于另一件异议申诉，请核对", "receipt: belongs to another complaint; check its digits")
 	}
 	return err
 }
@@ -204,7 +204,7 @@ func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, [
 		return nil, nil, fmt.Errorf("request: is for network %.16s, and this is %.16s", r.Network, network)
 	}
 	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
-		return nil, nil, fmt.Errorf("request: has %d complaints and answers; 1 to %d are possible", n, risk.MaxItems)
+		return nil, nil, fmt.Errorf("request: has %d complaints and answers; 1 to %d are allowed", n, risk.MaxItems)
 	}
 	var list []Complaining
 	for i := range r.Complaints {

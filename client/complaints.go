@@ -238,7 +238,7 @@ func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 		}
 		block, _ := pem.Decode(text)
 		if block == nil || block.Type != sealingBlock {
-			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %s holds no sealing key; name a file that risknet key seal has made", i, path))
+			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; give a file created by risknet key seal", i, path))
 			continue
 		}
 		keys = append(keys, block.Bytes)

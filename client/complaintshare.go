@@ -69,7 +69,7 @@ func parseWords(text []byte) (*Words, error) {
 }
 
 // ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
-var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: has no words that sealing_keys of your profile open")
+var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: has no text that the sealing_keys in your profile can decrypt")
 
 // ShareWords returns the body of a "share" step that lets readers decrypt the complaint. It
 // re-encrypts only the content keys, so the new readers see the original, unaltered texts.

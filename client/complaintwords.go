@@ -49,7 +49,7 @@ type refusingNode interface {
 func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID) (*Sealer, error) {
 	keys, reporters, err := node.SealingKeys(ctx, listings...)
 	if err == nil && len(reporters) != len(listings) {
-		err = errors.New("endpoint: the node does not know complaints; update it")
+		err = errors.New("endpoint: the node does not support complaints; update it")
 	}
 	if err != nil {
 		return nil, err

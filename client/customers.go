@@ -34,7 +34,7 @@ func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error)
 	}
 	if subjectColumn(rows, kind) < 0 {
 		return nil, bilingual.Errorf("主体类型：文件中没有%[1]s列，请用 --column 指定该列，或用 --kind 选择其他类型",
-			"kind: the file has no column of kind %s; name the one that is meant with --column NAME=%s, or another kind with --kind", kind, kind)
+			"kind: the file has no column of kind %s; choose the column with --column NAME=%s, or another kind with --kind", kind, kind)
 	}
 	return rows, nil
 }
@@ -169,7 +169,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		visit(lookup, row)
 	}
 	if count == 0 && rejected == 0 {
-		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier a line, or a table with a column of them", kind)
+		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier per line, or a table with a column of identifiers", kind)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 		"phone,name\n13800138000,Li\n":   "kind: the file has no column of kind merchant",
 		"10429000/E1,Shop\n":             "line 1: has several columns",
 		"10429000/E1\nE2\n10429000/E1\n": "10429000/E1 line 2: merchant: is not of two parts",
-		"10429000/898440358120100000\n10429000/1\n": "10429000/1 line 1: merchant: ends in zeros behind its 15th digit",
+		"10429000/898440358120100000\n10429000/1\n": "10429000/1 line 1: merchant: ends in zeros after its 15th digit",
 	} {
 		if got := readCustomers(t, text, risk.KindMerchant, guessFormat); !strings.HasPrefix(got, want) {
 			t.Errorf("%q: got %q, want %q", text, got, want)

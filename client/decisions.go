@@ -57,7 +57,7 @@ func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
 	f, ok := subjectFields[field]
 	if !ok {
-		return nil, fmt.Errorf("%s: is no kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
+		return nil, fmt.Errorf("%s: is not a kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
 	s, err := token.Normalise(f.kind, value)
 	if err != nil {
@@ -80,9 +80,9 @@ func explainDecisions(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
-		return fmt.Errorf("endpoint: the node at %s is of an older release and keeps no decisions; update it, or ask another with --endpoint", call.Address)
+		return fmt.Errorf("endpoint: the node at %s runs an older release and keeps no decisions; update it, or ask another with --endpoint", call.Address)
 	case ok && call.Misused() && strings.Contains(call.Status.Message(), "fields that this node does not know"):
-		return fmt.Errorf("endpoint: the node at %s is of an older release and does not know all that was asked; update it, or ask another with --endpoint", call.Address)
+		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", call.Address)
 	}
 	return err
 }

@@ -72,7 +72,7 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := json.Unmarshal(text, &draft); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
 		return nil, errChangedDraft
 	} else if err != nil || draft.Version == 0 {
-		return nil, errors.New("is no draft of a command; give the file that a command has written with --draft")
+		return nil, errors.New("is not a draft of a command; give a file that was written with --draft")
 	}
 	if draft.Version != draftVersion {
 		return nil, fmt.Errorf("has version %d of the draft format, and this program reads version %d; use the program that wrote it", draft.Version, draftVersion)

@@ -195,7 +195,7 @@ func (e *SentBeforeError) Error() string {
 // a [SentBeforeError] if all commands were already sent.
 func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*apiv1.Receipt, err error) {
 	if _, missing := d.Signers(); len(missing) > 0 {
-		return nil, fmt.Errorf("is not signed by key %s yet; its holder runs risknet sign", joinIDs(missing))
+		return nil, fmt.Errorf("is not signed by key %s yet; its holder must run risknet sign", joinIDs(missing))
 	}
 	sender, sentBefore := author.Sending(), 0
 	for _, signed := range d.signed {

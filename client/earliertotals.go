@@ -111,7 +111,7 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 		return err
 	}
 	if totals.Until >= now.Format(time.DateOnly) {
-		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over; name the last day that the totals include", totals.Until)
+		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over; give the last day that the totals include", totals.Until)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (s *Settled) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
 		if c.Field == "count" && multipleOfPayments.MatchString(c.Name) {
 			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
-				"column: %q says that its counts are multiples; write out each count, and take the unit out of the title", c.Name)
+				"column: %q gives counts in a unit such as thousands; write out each count, and take the unit out of the title", c.Name)
 		}
 	}
 	amounts, err := s.amountUnit(rows.Columns)

@@ -23,7 +23,7 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 	}
 	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= listing.ExpiresAtMs {
-		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing lasts that long already; give a later day")
+		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing already lasts that long; give a later day")
 	}
 	item, content, err := itemAndBody(listing)
 	if err != nil {
@@ -68,7 +68,7 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 		errs = append(errs, err)
 	}
 	if copy(body.Token[:], listing.Token) != len(body.Token) {
-		errs = append(errs, fmt.Errorf("token: %s is none", hex.EncodeToString(listing.Token)))
+		errs = append(errs, fmt.Errorf("token: %s is not a valid token", hex.EncodeToString(listing.Token)))
 	}
 	for _, e := range listing.Evidence {
 		evidence := risk.Evidence{Type: e.Type}

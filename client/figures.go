@@ -149,7 +149,7 @@ func decryptDay(closedDay *apiv1.ClosedDay, keys [][]byte) (*figures.Day, error)
 		return nil, err
 	}
 	if day.Date != closedDay.Date || day.Version != int(closedDay.Version) {
-		return nil, errors.New("date: the content is of another day or version")
+		return nil, errors.New("date: the content belongs to another day or version")
 	}
 	// The decrypted content could claim any institution, so use the sender that the node recorded.
 	day.Institution, day.ClosedAt = closedDay.Institution, closedDay.ClosedAtMs
@@ -269,7 +269,7 @@ func validateDays(days []figures.Day, now time.Time) error {
 	case last >= now.Format(time.DateOnly):
 		return fmt.Errorf("time: %s is to be closed, and that day is not over; close it afterwards", last)
 	case first < now.AddDate(0, 0, -maxDayAge).Format(time.DateOnly):
-		return fmt.Errorf("time: there are payments of %s, more than %d days ago; correct the column, or leave them out", first, maxDayAge)
+		return fmt.Errorf("time: there are payments from %s, more than %d days ago; correct the column, or leave them out", first, maxDayAge)
 	}
 	return nil
 }
@@ -381,7 +381,7 @@ func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (
 		return nil, err
 	}
 	if thisMonth := now.Format("2006-01"); month > thisMonth {
-		return nil, fmt.Errorf("month: %s has not begun; name %s or one before", month, thisMonth)
+		return nil, fmt.Errorf("month: %s has not begun; give %s or an earlier month", month, thisMonth)
 	}
 	closedDays, err := closedDaysUntil(ctx, node, to)
 	if err != nil {

@@ -50,7 +50,7 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 func explainFind(err error) error {
 	if call, ok := errors.AsType[*CallError](err); ok && call.Status.Code() == codes.Unimplemented {
 		return bilingual.Errorf("节点 %s 版本过旧，无法筛选名单记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s is of an older release and cannot filter listings; update it, or ask another with --endpoint", call.Address)
+			"endpoint: the node at %s runs an older release and cannot filter listings; update it, or ask another with --endpoint", call.Address)
 	}
 	return err
 }

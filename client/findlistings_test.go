@@ -128,7 +128,7 @@ func TestFindReturnsCursorAfterInterruption(t *testing.T) {
 
 func TestOldNodeCannotFilterListings(t *testing.T) {
 	_, err := registryClient(t, apiv1.UnimplementedRegistryServer{}).Find(t.Context(), &apiv1.FindListingsRequest{Kind: "ip"}, nil)
-	if err == nil || !strings.Contains(err.Error(), "is of an older release and cannot filter listings; update it") {
+	if err == nil || !strings.Contains(err.Error(), "runs an older release and cannot filter listings; update it") {
 		t.Error(err)
 	}
 }

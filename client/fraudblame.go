@@ -48,7 +48,7 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 }
 
 // skippedRepeated is the skip reason for a subject that was already reported from this file.
-const skippedRepeated = "is named by another fraud of the file too"
+const skippedRepeated = "also appears in another fraud in the file"
 
 // skippedVictim is the skip reason for the payer in a card-present fraud.
 const skippedVictim = "is the payer, and so the victim: the card was misused; to report the payer anyway, add --role"
@@ -99,7 +99,7 @@ func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
 		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.Tier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
-			return fmt.Sprintf("is reported since then: listing %s, %s", l.Id, l.State)
+			return fmt.Sprintf("has been reported since then: listing %s, %s", l.Id, l.State)
 		}
 	}
 	return ""

@@ -45,7 +45,7 @@ type ImportForecast struct {
 
 var (
 	errHubHasNoPayments     = errors.New("the hub's nodes answer no payments")
-	errCannotCompare        = errors.New("the asked node cannot compare them; upgrade it, or ask a node of your institution")
+	errCannotCompare        = errors.New("this node cannot compare them; upgrade it, or ask a node of your institution")
 	errNoRememberedPayments = errors.New("your nodes remember none yet")
 )
 

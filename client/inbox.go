@@ -79,7 +79,7 @@ func SettleEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handl
 			return nil, errors.New("action: the listing is a link, and the ledger would have your reporting id beside the merchant's number; leave it out")
 		}
 		if measure != 0 && !TellsOthers(entry) {
-			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is about no listing of others"))
+			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))
 		}
 		if _, err := handler.TellOfEntry(ctx, entry, measure, request.Result); err != nil {
 			return nil, err
@@ -96,9 +96,9 @@ var notSharedReasons = func() map[string]string {
 	return map[string]string{
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
-		"rules_changed": "a change of rules is about no listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
-		"payments_stopped": "the entry is about many payments", "payments_can_go_on": "rules had stopped the payments, and no listing", "listings_doubted": "the entry is about a whole import", "import_hits_payees": ownReason,
-		"rules_braked": "a change of rules is about no listing", "members_braked": "a change of rules is about no listing", "rule_refuses_good_customers": "the entry is about a rule, and no listing",
+		"rules_changed": "a change of rules is not about a listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
+		"payments_stopped": "the entry is about many payments", "payments_can_go_on": "the payments were stopped by rules, not by a listing", "listings_doubted": "the entry is about a whole import", "import_hits_payees": ownReason,
+		"rules_braked": "a change of rules is not about a listing", "members_braked": "a change of rules is not about a listing", "rule_refuses_good_customers": "the entry is about a rule, not a listing",
 		"exceptions_unneeded": "exceptions are your institution's own",
 	}
 }()

@@ -99,7 +99,7 @@ func NewInspectionReport(now time.Time, note string) Report {
 // setResult parses a result. Passing marks the listing as delisted.
 func (r *Report) setResult(text string) error {
 	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
-		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is no result; write passed or failed (合格 or 不合格)", text)
+		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is not a result; write passed or failed (合格 or 不合格)", text)
 	}
 	if r.result == "passed" {
 		r.Delisted = r.now.UnixMilli()
@@ -132,7 +132,7 @@ func (r *Report) validateInspection() error {
 	case r.Body.Review == 0:
 		return bilingual.Errorf("下次巡检日期：未填写，请按 2027-01-15 填写", "next: is missing; give the day of the next inspection, such as 2027-01-15")
 	case r.Item.Expiry-inspectionGrace.Milliseconds() <= r.now.UnixMilli():
-		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: is past; give the day of the next inspection")
+		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: is in the past; give the day of the next inspection")
 	case r.Item.Expiry > r.now.UnixMilli()+risk.MaxListingMillis:
 		return bilingual.Errorf("下次巡检日期：距今超过五年，请核对", "next: is more than five years away; check the date")
 	}

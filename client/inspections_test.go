@@ -15,10 +15,10 @@ func TestInspectionTablesAreRead(t *testing.T) {
 		"English titles":                       {"merchant,result,next,note\n0102/1,failed,2027-01-15,no shop\n0102/2,passed,,\n", "2 read, 1 listed, 1 ended"},
 		"Chinese titles":                       {"商户号\t巡检结果\t下次巡检日期\n0102/1\t不合格\t2027年1月15日\n0102/2\t合格\t\n", "2 read, 1 listed, 1 ended"},
 		"the same result twice":                {"merchant,result,next\n0102/1,failed,2027-01-15\n0102/1,failed,2027-01-15\n", "2 read, 1 listed, 0 ended"},
-		"an unknown result":                    {"merchant,result,next\n0102/1,soso,2027-01-15\n", `1 read, 0 listed, 0 ended; line 2: result: "soso" is no result; write passed or failed (合格 or 不合格)`},
+		"an unknown result":                    {"merchant,result,next\n0102/1,soso,2027-01-15\n", `1 read, 0 listed, 0 ended; line 2: result: "soso" is not a result; write passed or failed (合格 or 不合格)`},
 		"no result":                            {"merchant,result,next\n0102/1,,2027-01-15\n", "1 read, 0 listed, 0 ended; line 2: result: is missing; write passed or failed"},
 		"no next inspection":                   {"merchant,result\n0102/1,failed\n", "1 read, 0 listed, 0 ended; line 2: next: is missing; give the day of the next inspection, such as 2027-01-15"},
-		"a next inspection that was yesterday": {"merchant,result,next\n0102/1,failed,2026-12-21\n", "1 read, 0 listed, 0 ended; line 2: next: is past; give the day of the next inspection"},
+		"a next inspection that was yesterday": {"merchant,result,next\n0102/1,failed,2026-12-21\n", "1 read, 0 listed, 0 ended; line 2: next: is in the past; give the day of the next inspection"},
 		"a next inspection today":              {"merchant,result,next\n0102/1,failed,2026-12-22\n", "1 read, 1 listed, 0 ended"},
 		"a next inspection in the year 2207":   {"merchant,result,next\n0102/1,failed,2207-01-15\n", "1 read, 0 listed, 0 ended; line 2: next: is more than five years away; check the date"},
 		"failed, then passed":                  {"merchant,result,next\n0102/1,failed,2027-01-15\n0102/1,passed,\n", "2 read, 1 listed, 0 ended; line 3: result: line 2 has the opposite result for the same merchant; leave out the older one"},
@@ -58,7 +58,7 @@ func TestLatestInspectionCountsInAnyOrder(t *testing.T) {
 		"two results on one day":    {"merchant,result,next,time\n0102/1,passed,,2026-12-20\n0102/1,failed,2028-01-15,2026-12-20\n", "0 listed, 0 ended; line 2: result: lines 2 and 3 contradict; line 3: result: lines 2 and 3 contradict"},
 		"one result without a date": {"merchant,result,next,time\n0102/1,passed,,\n0102/1,failed,2028-01-15,2026-12-20\n", "0 listed, 0 ended; line 2: result: lines 2 and 3 contradict; line 3: result: lines 2 and 3 contradict"},
 		"the same result with a later next inspection": {"merchant,result,next\n0102/1,failed,2028-02-15\n0102/1,failed,2028-01-15\n", "1 listed, 0 ended; line 3: merchant: line 2 has a later result"},
-		"one result that is unknown":                   {"merchant,result,next\n0102/1,passed,\n0102/1,soso,\n", `0 listed, 1 ended; line 3: result: "soso" is no result`},
+		"one result that is unknown":                   {"merchant,result,next\n0102/1,passed,\n0102/1,soso,\n", `0 listed, 1 ended; line 3: result: "soso" is not a result`},
 		"an inspection in the future":                  {"merchant,result,next,time\n0102/1,failed,2028-01-15,2027-12-20\n", `0 listed, 0 ended; line 2: time: 2027-12-20 is in the future`},
 	} {
 		template := NewInspectionReport(now, "")

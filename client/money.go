@@ -80,12 +80,12 @@ func validateSign(amount, currency string) error {
 	for sign, currencies := range currencySigns {
 		if strings.Contains(amount, sign) && !slices.Contains(currencies, currency) {
 			return bilingual.Errorf("币种：该处为 %s，而金额带有符号 %s，请填写正确的币种",
-				"currency: is %s, and the amount has the sign %s; name the right currency", currency, sign)
+				"currency: is %s, and the amount has the sign %s; specify the right currency", currency, sign)
 		}
 	}
 	for _, word := range currencyWord.FindAllString(amount, -1) {
 		if code, ok := risk.Currencies.Named(word); ok && code != currency {
-			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: is %s, and the amount says %s; name the right currency", currency, word)
+			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: is %s, and the amount says %s; specify the right currency", currency, word)
 		}
 	}
 	return nil
@@ -95,7 +95,7 @@ func validateSign(amount, currency string) error {
 func TitleFits(title, currency string) error {
 	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
 		return bilingual.Errorf("币种：该处为 %s，而表头 %q 注明为 %s，请填写正确的币种",
-			"currency: is %s, and the title %q says %s; name the right currency", currency, title, strings.Join(codes, ", "))
+			"currency: is %s, and the title %q says %s; specify the right currency", currency, title, strings.Join(codes, ", "))
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		fmt.Sprintf("本次处置由%s作出，依据为清算机构依法组织共享的风险信息；清算机构对信息共享负责。", cmp.Or(institution, "向您出示本告知书的机构"))))
 	n.add(w.choose("If you object", "四、异议申诉"), w.describeObjection(reasons)...)
 	n.add(w.choose("A person decides", "五、人工复核"), w.choose(
-		"You can ask that a person looks at this decision, and you can have your view heard. It costs nothing.",
+		"You can ask for a person to review this decision, and you can have your view heard. It costs nothing.",
 		"您有权要求由工作人员进行复核并陈述意见，不收取任何费用。"))
 	if len(receipts) > 0 {
 		n.add(w.choose("Your receipt", "六、申诉受理编号"), append(slices.Clone(receipts), w.choose(
@@ -156,7 +156,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	}
 	text := "The payment of " + timestamp
 	if amount != "" {
-		text += " over " + amount
+		text += " for " + amount
 	}
 	if transactionID != "" {
 		text += " (" + transactionID + ")"
@@ -201,7 +201,7 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{w.choose("Tell the institution that shows you this notice what is wrong, and bring a document of identity.", "请向出示本告知书的机构说明异议内容，并携带身份证明文件。")}
+		lines = []string{w.choose("Tell the institution that shows you this notice what is wrong, and bring an identity document.", "请向出示本告知书的机构说明异议内容，并携带身份证明文件。")}
 	}
 	if instruction := w.choose("Object at the institution that shows you this notice; it passes your objection on.", "请向出示本告知书的机构提出异议，由其转交办理。"); !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)

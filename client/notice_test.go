@@ -22,7 +22,7 @@ func TestNoticeNamesNextStepsAndNoReporter(t *testing.T) {
 		chinese bool
 		want    []string
 	}{
-		{false, []string{"it was refused", "99.00 CNY", "T-1", "High-risk merchant", "acme has decided this", "Documents: ", "within 7 days", "a person looks at this decision"}},
+		{false, []string{"it was refused", "99.00 CNY", "T-1", "High-risk merchant", "acme has decided this", "Documents: ", "within 7 days", "a person to review this decision"}},
 		{true, []string{"拒绝交易", "99.00 CNY", "T-1", "高风险商户", "由acme作出", "所需材料：", "7 日内答复", "人工复核"}},
 	} {
 		n, err := NoticeOf(newStoppedDecision(listing), "acme", nil, c.chinese)

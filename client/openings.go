@@ -31,7 +31,7 @@ func LoadOpenings(path string) (list []NamedOpening, err error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("openings: %w; see that the file can be read", err)
+		return nil, fmt.Errorf("openings: %w; make sure that the file is readable", err)
 	}
 	lines := bufio.NewScanner(bytes.NewReader(text))
 	for n := 1; lines.Scan(); n++ {
@@ -97,7 +97,7 @@ func NameOf(openings []NamedOpening, institution *apiv1.Institution) string {
 func AddOpening(path string, opening NamedOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
-		return errors.New("name: is missing, or no text on one line; give the institution's name")
+		return errors.New("name: is missing, or is not a single line of text; give the institution's name")
 	}
 	openings, err := LoadOpenings(path)
 	if err != nil || slices.Contains(openings, opening) {
@@ -105,7 +105,7 @@ func AddOpening(path string, opening NamedOpening) error {
 	}
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("openings: %w; see that the file can be read", err)
+		return fmt.Errorf("openings: %w; make sure that the file is readable", err)
 	}
 	line := opening.String() + "\n"
 	if len(text) > 0 && text[len(text)-1] != '\n' {

@@ -16,7 +16,7 @@ import (
 func partnerCall[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	response, err := query(ctx, c, call)
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node knows no holds and warnings; update it")
+		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node does not support holds and warnings; update it")
 	}
 	return response, err
 }

@@ -173,7 +173,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	}
 	node, err = c.sendLetter(ctx, network.Hub, text, &apiv1.PassToHubRequest{About: aboutPermit, Product: product, Acquirer: acquirer})
 	if errors.Is(err, ErrNoHubKey) {
-		err = bilingual.Errorf("%v；请清算机构执行 risknet key seal", "%w; it makes one with risknet key seal", err)
+		err = bilingual.Errorf("%v；请清算机构执行 risknet key seal", "%w; ask the hub to run risknet key seal", err)
 	}
 	return node, err
 }
@@ -214,7 +214,7 @@ func (c *Client) WaitingPermits(ctx context.Context, handled ...string) (list []
 			waitingPermit.Err = json.Unmarshal(request.Text, &waitingPermit.PermitRequest)
 		}
 		if waitingPermit.Err == nil && waitingPermit.Version != 1 {
-			waitingPermit.Err = errors.New("request: is of a later version; use a newer program")
+			waitingPermit.Err = errors.New("request: has a newer format; use a newer program")
 		}
 		list = append(list, waitingPermit)
 	}

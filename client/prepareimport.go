@@ -47,7 +47,7 @@ type LifeError struct {
 }
 
 func (e *LifeError) Error() string {
-	return fmt.Sprintf("expires: a listing of code %d lives %d days at most here; give %dd or less", e.Code, e.Days, e.Days)
+	return fmt.Sprintf("expires: a listing with code %d can last at most %d days in this network; give %dd or less", e.Code, e.Days, e.Days)
 }
 
 // Chinese returns the error in Chinese.

@@ -88,7 +88,7 @@ func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
 		return err
 	}
 	if command.Author != author.Reporter {
-		return fmt.Errorf("is of reporting id %s, and the profile signs for %s; use the profile of that institution", command.Author, author.Reporter)
+		return fmt.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of that institution", command.Author, author.Reporter)
 	}
 	if len(lostCommand.Signed.Bodies) != len(command.Items) {
 		return fmt.Errorf("has %d bodies for %d items", len(lostCommand.Signed.Bodies), len(command.Items))

@@ -51,7 +51,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, fmt.Errorf("key: %d are given, and %d of the hub must sign together; give one more than that, so that one can be lost", len(keys), network.Threshold)
+		return nil, fmt.Errorf("key: %d are given, and %d of the hub's keys must sign together; give one more than that, in case a key is lost", len(keys), network.Threshold)
 	}
 	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
@@ -100,7 +100,7 @@ func ParseRescue(text []byte) (*Rescue, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(r); err != nil {
-		return nil, fmt.Errorf("is no request for new keys of the hub: %w", err)
+		return nil, fmt.Errorf("is not a request for new keys of the hub: %w", err)
 	}
 	if _, err := r.command(); err != nil {
 		return nil, err
@@ -180,9 +180,9 @@ func (r *Rescue) Agree(node string, network risk.Hash, key ed25519.PrivateKey) e
 	case err != nil:
 		return err
 	case r.Network != network.String():
-		return fmt.Errorf("network: the request is of network %s, and this node is in %s", r.Network, network)
+		return fmt.Errorf("network: the request is for network %s, but this node is in %s", r.Network, network)
 	case index < 0:
-		return errors.New("this node has no vote in the network; the others sign")
+		return errors.New("this node has no vote in the network; only voting nodes sign")
 	case r.Nodes[index].Spared:
 		return errors.New("this node belongs to the hub; only the nodes of members sign")
 	case wallclock.Now().After(r.Until):

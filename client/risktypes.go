@@ -90,7 +90,7 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	if r.hasRole && body.Part != risk.PartVictim {
 		name, _ := risk.RiskTypeOf(r.Item.Code)
 		return bilingual.Errorf("涉案角色：填写为 %[1]s，而风险类型 %[2]d（%[4]s）为受害人类型，请去掉涉案角色，或改用嫌疑人类型",
-			"role: is %s, but risk type %d is one of victims: %s (%s); leave the role out, or give the type of a suspect",
+			"role: is %s, but risk type %d describes victims: %s (%s); leave the role out, or give the type of a suspect",
 			body.Part, r.Item.Code, name.English, name.Chinese)
 	}
 	body.Part, body.Action = risk.PartVictim, min(body.Action, risk.StepUp)
@@ -178,7 +178,7 @@ func needsProtocol(code uint16, protocol uint32) error {
 		alternative = "code 99 and the role victim"
 	}
 	return bilingual.Errorf("风险类型：%d 为个人风险类型，网络启用协议 %d 后才能使用（目前为协议 %d）；在此之前请使用类型 99",
-		"code: %d is a risk type of persons, which takes protocol %d, and the network has protocol %d in force; have the hub raise it (risknet cluster protocol), or report with %s until then",
+		"code: %d is a risk type for persons, which needs protocol %d, and the network has protocol %d in force; have the hub raise it (risknet cluster protocol), or report with %s until then",
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 

@@ -20,7 +20,7 @@ const sheetDigits = 15
 const minRoundedToRefuse = 10
 
 var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表格软件舍入，请将该列设为文本后重新导出；如确为真实号码，请使用 --exact",
-	"ends in zeros behind its 15th digit, as spreadsheets round numbers; export the list again with the column as text, or say --exact if its numbers are real")
+	"ends in zeros after its 15th digit, as spreadsheets round numbers; export the list again with the column as text, or say --exact if its numbers are real")
 
 // roundedKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
 var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
@@ -77,7 +77,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 		return nil
 	}
 	return bilingual.Errorf("文件：前 %[2]d 个长号码中有 %[1]d 个第 15 位之后均为零，可能已被表格软件舍入。如确为真实号码，请使用 --exact；否则请将该列设为文本后重新导出",
-		"file: %d of its first %d long numbers end in zeros behind the 15th digit, as spreadsheets round them: are they real? If so, say --exact; if not, export the list again with the column as text", rounded, longNumbers)
+		"file: %d of its first %d long numbers end in zeros after the 15th digit, as spreadsheets round them: are they real? If so, say --exact; if not, export the list again with the column as text", rounded, longNumbers)
 }
 
 func (run *importRun) mayBeRounded(c Column) bool {

@@ -122,7 +122,7 @@ func withSealingKey(text []byte, key string) ([]byte, error) {
 	want := *before
 	want.SealingKeys = append([]string{key}, before.SealingKeys...)
 	if err := settings.Decode(out, after); err != nil || !reflect.DeepEqual(&want, after) {
-		return nil, fmt.Errorf("profile: is written in a way that this program does not change; run risknet key seal --out %s, and add the file to sealing_keys yourself", key)
+		return nil, fmt.Errorf("profile: has a layout that this program cannot edit; run risknet key seal --out %s, and add the file to sealing_keys yourself", key)
 	}
 	return out, nil
 }

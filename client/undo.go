@@ -79,7 +79,7 @@ type NothingChangedError struct {
 
 func (e *NothingChangedError) Error() string {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
-		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d are of another institution, with the reporting id %s; it takes them back itself, or the hub does with --reporter %[3]s", e.From, e.To, e.OtherReporter)
+		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; that institution can undo them, or the hub can with --reporter %[3]s", e.From, e.To, e.OtherReporter)
 	}
 	if !e.Since.IsZero() {
 		return fmt.Sprintf("since: reporter %s has changed no listing since %s; see risknet list find --changed-since", e.Reporter, e.Since.Format(time.DateTime+" -07:00"))
@@ -136,7 +136,7 @@ func explainChanges(err error) error {
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
 		return bilingual.Errorf("节点 %s 版本过旧，无法查询导入变更了哪些记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s is of an older release and cannot say what an import has changed; update it, or ask another with --endpoint", call.Address)
+			"endpoint: the node at %s runs an older release and cannot say what an import has changed; update it, or ask another with --endpoint", call.Address)
 	case ok && call.Status.Code() == codes.OutOfRange:
 		return bilingual.Errorf("该范围超出节点的账本，请核对是否与导入时给出的范围一致", "range: %s", strings.TrimPrefix(call.Status.Message(), "to: "))
 	}

@@ -126,5 +126,5 @@ func (w *waitingRecords) close() {
 
 func temporaryFileError(err error) error {
 	return bilingual.Errorf("导入所用的临时文件出错：%v；请释放空间，或用 TMPDIR 指定其他目录",
-		"import: its temporary file has failed: %w; free some space, or name another directory in TMPDIR", err)
+		"import: cannot use the temporary file: %w; free some space, or set TMPDIR to another directory", err)
 }

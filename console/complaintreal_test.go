@@ -218,5 +218,5 @@ func TestAuditorSignsDecisionsAboutListingsOfHub(t *testing.T) {
 	page = hub.get(200, "drafts/"+draft)
 	wantTexts(t, hub.post(200, "drafts/"+draft, "do", "send", "read", between(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, hub.get(200, "complaints/"+complaint), "Ended: the listing stays, with milder advice")
-	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is no draft")
+	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is not a draft")
 }

@@ -29,7 +29,7 @@ func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "inspections")
 	page := web.postFile(200, "inspections", "r.csv", []byte("店铺,merchant,result\n"+strings.Repeat("1,0102/1,better\n", 5000)))
 	wantTexts(t, page, "Rejected: 5000.", "More lines with errors: 4900", "Columns that are not used: 店铺")
-	if shown := strings.Count(page, "is no result"); shown != 100 {
+	if shown := strings.Count(page, "is not a result"); shown != 100 {
 		t.Errorf("got %d errors on the page, want 100", shown)
 	}
 	page = web.postFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")

@@ -191,7 +191,7 @@ func TestListingIsExtendedOrTakenBackAfterOneConfirmation(t *testing.T) {
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was sent before it was confirmed")
 	}
-	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2026-12-31"), "lasts that long already")
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2026-12-31"), "already lasts that long")
 	node.listings[0].ExpiresAtMs = 1_900_000_000_000
 	web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "error", "note", "wrong number")
 	if len(node.sentCommands) != 1 {

@@ -36,7 +36,7 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 	n := startTuned(t, Options{Nodes: 3, Voters: 3, Protocol: 7})
 	rejection, err := n.reportVictim()
 	n.must(err)
-	if want := "1004 is a risk type of persons, which takes protocol 8, and the network has protocol 7 in force; have the hub raise it (risknet cluster protocol), or report with code 99 and the role victim until then"; !strings.Contains(rejection, want) {
+	if want := "1004 is a risk type for persons, which needs protocol 8, and the network has protocol 7 in force; have the hub raise it (risknet cluster protocol), or report with code 99 and the role victim until then"; !strings.Contains(rejection, want) {
 		t.Errorf("under protocol 7: %q", rejection)
 	}
 	if got := n.check("n2", "card", "6222021234567890128", 0); got.Listed {
