@@ -127,6 +127,7 @@ func BenchmarkImport(b *testing.B) {
 func TestALoadCountsAnswersThatAreNone(t *testing.T) {
 	root := make([]byte, 32)
 	data, err := (&apiv1.CheckBatchResponse{Checks: []*apiv1.CheckResponse{
+		{Advice: "allow"}, // no earlier answer has a root
 		{Advice: "allow", Root: root, Listed: true, Size: 1 << 40, Reasons: []*apiv1.Reason{{Text: "x"}}},
 		{Advice: "deny", Root: root, Error: "currency: XXX is none"},
 		{Root: root}, {Advice: "allow"}, {},
@@ -134,7 +135,7 @@ func TestALoadCountsAnswersThatAreNone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if checks, errs, err := client.CountAnswers(data); checks != 5 || errs != 4 || err != nil {
+	if checks, errs, err := client.CountAnswers(data); checks != 6 || errs != 4 || err != nil {
 		t.Errorf("%d answers, %d of them none, %v", checks, errs, err)
 	}
 	if _, _, err := client.CountAnswers(data[:len(data)-1]); err == nil {
