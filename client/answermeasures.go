@@ -7,7 +7,7 @@ import (
 
 func (s *askedSubject) isOnPayeesSide() bool {
 	role, err := risk.ParseRole(s.role)
-	if err != nil { // the caller has named no role
+	if err != nil { // the caller specified no valid role
 		role = risk.RoleOther
 	}
 	return risk.IsOnPayeesSide(s.subject.Kind, role)
@@ -25,8 +25,8 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, added int) error {
 	return setMeasures(answer, measures)
 }
 
-// setMeasures adds the reasons and weights of an answer to the measures. From these it sets the advice, the
-// settlement and the warning for the payer, as a node does.
+// setMeasures adds the reasons and weights of an answer to the measures. It then sets the answer's advice and
+// settlement as a node does, and clears the payer's warning if none is needed.
 func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)

@@ -70,11 +70,11 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 	return sortedTokens(tokens), list, err
 }
 
-// maxWatchedMerchants is the largest number of merchants in one message.
+// maxWatchedMerchants is the maximum number of merchants in one message.
 const maxWatchedMerchants = 20_000
 
-// WatchCreditCodes replaces the list of watched merchants that have credit codes. It returns the open questions, each
-// of which asks whether a merchant belongs to a case, and the numbers of those merchants. list may be nil.
+// WatchCreditCodes replaces the list of watched merchants that have credit codes. It returns the open questions and
+// their merchant numbers. Each question asks whether a merchant belongs to a reported case. list may be nil.
 func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers Named, err error) {
 	var merchants []merchantWithCode
 	if list != nil {
@@ -108,7 +108,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	return questions, numbers, nil
 }
 
-// LacksLinks reports whether a call about links has failed because the node is too old, or belongs to another
+// LacksLinks reports whether a call about links failed because the node is too old, or belongs to another
 // institution.
 func LacksLinks(err error) bool {
 	call, ok := errors.AsType[*CallError](err)

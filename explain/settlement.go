@@ -11,7 +11,7 @@ func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():
 		return Say("hold the payee's money until the case is decided", "请冻结收款方资金，待调查结束后处理")
-	case settlement != risk.DelaySettlement.String(): // an advice of a newer node
+	case settlement != risk.DelaySettlement.String(): // unknown advice from a newer node
 		return Say("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Word(settlement))
 	case until == "":
 		return Say("settle with the payee later", "请延迟向收款方结算")

@@ -36,7 +36,7 @@ func TestGroupHasOnlyRequestsWithTheSameTerms(t *testing.T) {
 func TestSumOfHugeAmountsIsNotSmall(t *testing.T) {
 	huge := &apiv1.Hold{Amount: math.MaxInt64, Currency: "CNY"}
 	if sum, _ := Sum([]*apiv1.Hold{huge, huge, {Amount: 5, Currency: "CNY"}}); sum != math.MaxInt64 {
-		t.Errorf("the sum is %d", sum)
+		t.Errorf("got sum %d, want math.MaxInt64", sum)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestMerchantOfOrderIsNeverGuessed(t *testing.T) {
 		"a refund that a merchant pays": {[]*apiv1.Decision{answer("payer", testToken(1, 1))}, 0},
 	} {
 		if got := MerchantOfOrder(c.answers); len(got) != c.tokens {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got tokens %v, want %d tokens", name, got, c.tokens)
 		}
 	}
 }

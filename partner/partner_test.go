@@ -19,7 +19,7 @@ const (
 
 type message = apiv1.PartnerMessage
 
-// hoursAfter adds the id and the time to a message that is sent the given number of hours after the request.
+// hoursAfter sets the id of m, and sets its time to the given number of hours after the hold request.
 func hoursAfter(hours float64, m *message) *message {
 	m.About, m.AtMs = holdID, askedAt+int64(hours*float64(time.Hour.Milliseconds()))
 	return m
@@ -41,8 +41,8 @@ func allowMessage(hours float64, by string) *message {
 	return hoursAfter(hours, &message{From: acquirer, To: acquirer, What: Allow, By: by, UntilMs: extendMessage(0, 5_000).UntilMs})
 }
 
-// heldMessage returns the answer that the money is held. The hours of the answer and of the end count from the
-// request.
+// heldMessage returns the answer that the money is held. Both hours (the time of the answer) and until
+// (the end of the hold) are in hours after the request.
 func heldMessage(hours float64, amount int64, until float64) *message {
 	m := acquirerMessage(hours, Held, "")
 	m.Amount, m.PaidBy, m.OrderAmount, m.UntilMs = amount, wallet, 600, hoursAfter(until, &message{}).AtMs
@@ -77,7 +77,7 @@ func hoursOf(ms int64) float64 {
 	return time.Duration((ms - askedAt) * int64(time.Millisecond)).Hours()
 }
 
-// describe describes a hold: its state, and the task of the acquirer.
+// describe summarizes the state of a hold and the acquirer's next task.
 func describe(h *Holding) string {
 	s := strings.TrimSpace(h.State + " " + h.Reason)
 	if h.Held != 0 {
@@ -124,7 +124,7 @@ func TestHoldStateFollowsMessages(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := describe(HoldOf(encodeSorted(t, append(c.messages, askMessage())...), hoursAfter(c.now, &message{}).AtMs)); got != c.want {
-				t.Errorf("it is %s; want %s", got, c.want)
+				t.Errorf("got %s; want %s", got, c.want)
 			}
 		})
 	}
@@ -176,7 +176,7 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 				t.Errorf("the error is %v; want %q", err, c.want)
 			}
 			if describe(h) != before {
-				t.Errorf("it was %s, and is %s", before, describe(h))
+				t.Errorf("the hold changed from %s to %s", before, describe(h))
 			}
 		})
 	}
@@ -213,7 +213,7 @@ func TestHoldNeedsPermission(t *testing.T) {
 				t.Errorf("allowed by %q, %v", h.AllowedBy, err)
 			}
 			if seen := h.SeenBy(wallet); seen.AllowedBy != "" || seen.ToDo != "" {
-				t.Errorf("the wallet sees who has allowed it: %v", seen)
+				t.Errorf("the wallet sees the acquirer's internal fields: %v", seen)
 			}
 		})
 	}
@@ -232,7 +232,7 @@ func TestAcceptedHoldsNeedNoPerson(t *testing.T) {
 		"a court order":       {editMessage(askMessage(), func(m *message) { m.Reference, m.UntilMs = "court 7", m.AtMs+1 }), false},
 	} {
 		if got := Accepts(accepted, HoldOf(encodeSorted(t, c.ask), askedAt)); got != c.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: Accepts = %v, want %v", name, got, c.want)
 		}
 	}
 	if Accepts(nil, HoldOf(encodeSorted(t, askMessage()), askedAt)) {
@@ -271,7 +271,7 @@ func TestWarningStateFollowsMessages(t *testing.T) {
 				ended = hoursOf(w.EndedAtMs)
 			}
 			if got := fmt.Sprint(w.State, " ", ended); got != c.want {
-				t.Errorf("it is %s; want %s", got, c.want)
+				t.Errorf("got %s; want %s", got, c.want)
 			}
 		})
 	}

@@ -34,8 +34,8 @@ func drawMessage(t *rapid.T) *message {
 	return m
 }
 
-// messagesSeenBy draws the messages as one institution gets them: only messages from and to this institution, in any
-// order, some of them twice.
+// messagesSeenBy draws the messages from and to one institution. It repeats some, shuffles them, and returns
+// them sorted.
 func messagesSeenBy(t *rapid.T, own string, list []Message) []Message {
 	var got []Message
 	for _, m := range list {
@@ -100,7 +100,7 @@ func TestBothInstitutionsComputeSameHold(t *testing.T) {
 	})
 }
 
-// FuzzRead passes any bytes as a message from a partner. They must be refused, or handled like any
+// FuzzRead passes arbitrary bytes as a message from a partner. The input must be rejected, or handled like any
 // other message.
 func FuzzRead(f *testing.F) {
 	for _, m := range []*message{askMessage(), heldMessage(1, 500, 73), extendMessage(2, 200), hoursAfter(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12}), acquirerMessage(2, Done, "")} {

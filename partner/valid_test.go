@@ -108,10 +108,10 @@ func TestNoticeDoesNotNameAsker(t *testing.T) {
 		t.Errorf("a second court wants it for longer, and the notice says (%v)\n%s", err, text)
 	}
 	if _, err := noticeOf(false, false, withCode(12, "")); err == nil {
-		t.Error("the asker tells the merchant")
+		t.Error("got a notice at the requesting institution, want an error")
 	}
 	if _, err := noticeOf(false, true, func(h *apiv1.Hold) { h.State = Released }); err == nil {
-		t.Error("the merchant is told of money that was released")
+		t.Error("got a notice for a released hold, want an error")
 	}
 }
 

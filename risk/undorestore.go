@@ -1,6 +1,6 @@
 package risk
 
-// restoreOlderListings puts the older listings back to their versions before the changes.
+// restoreOlderListings reverts listings that predate the undone changes to their previous versions.
 func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error {
 	revisions := uint16(0)
 	var current *Listing // a listing of the case that has not ended

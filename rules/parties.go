@@ -13,8 +13,8 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 
 // Grounds records the subjects whose facts made a rule fire.
 type Grounds struct {
-	listed subjects // the rule needs a listing of one of them, and they have one
-	moves  subjects // the rule reads their velocity
+	listed subjects // listed subjects whose listings the rule tests
+	moves  subjects // subjects whose velocity the rule reads
 }
 
 func (r *compiled) grounds(listed subjects) Grounds {
@@ -28,8 +28,8 @@ func (r *compiled) grounds(listed subjects) Grounds {
 // AreOnlyThePayment reports whether the rule has read neither a listing nor velocity.
 func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule has fired because of a party: it has read one of the party's listings, or only
-// the party's velocity. The argument listed contains the subjects of the party that have listings.
+// AreAbout reports whether the rule fired because of a party. It did if it read one of the party's listings, or
+// only the party's velocity. The argument listed contains the subjects of the party that have listings.
 func (g Grounds) AreAbout(party, listed Party) bool {
 	return g.listed&listed.set != 0 || g.listed == 0 && g.moves != 0 && g.moves&^party.set == 0
 }

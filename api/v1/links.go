@@ -1,7 +1,7 @@
 package apiv1
 
-// WaitsForDecision reports whether a person of the institution that has the link must decide: an acquirer about a
-// question, or the hub about a request. The link may be nil.
+// WaitsForDecision reports whether the link awaits a person's decision at the institution that stores it. An
+// acquirer decides on questions, and the hub decides on requests. x may be nil.
 func (x *MerchantLink) WaitsForDecision() bool {
 	return x.GetState() == "asked" || x.GetState() == "yes" && x.GetInstitution() != ""
 }

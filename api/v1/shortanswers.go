@@ -1,8 +1,8 @@
 package apiv1
 
 // ShortAnswersHeader is the key of the gRPC metadata with which a caller of CheckStream asks for
-// short answers. Its value does not matter. An answer then lacks root and rules_hash if they are the
-// same as in the last answer of the same message that has them. Older nodes ignore the header.
+// short answers. Its value does not matter. A short answer omits root and rules_hash if they are
+// unchanged since the last full answer in the same batch. Older nodes ignore the header.
 const ShortAnswersHeader = "risknet-short-answers"
 
 // RestoreShortAnswers fills in the fields that short answers leave out; see [ShortAnswersHeader]. The

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// deliveryInterval is the time between two calls to the hub, as long as an answer waits for it.
+	// deliveryInterval is the time between two calls to the hub, while answers are pending.
 	deliveryInterval = 3 * time.Second
 	deliveryTimeout  = 5 * time.Second
 	maxLinksPerCall  = 256
@@ -27,18 +27,18 @@ func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
 }
 
-// deliverAnswers passes answers to the hub until the context ends. It calls nobody while no answer waits.
+// deliverAnswers passes answers to the hub until the context ends. It makes no calls while none are pending.
 func (k *Keeper) deliverAnswers(ctx context.Context) {
-	var hub *risk.PutNode // the node of the hub that has responded last
-	lastFault := ""
+	var hub *risk.PutNode // the hub node that responded last
+	lastErrText := ""
 	for {
 		wait := updateInterval
 		if answers := k.selectLinks(needsDelivery); len(answers) > 0 {
 			var err error
 			if hub, err = k.deliver(ctx, hub, answers); err == nil {
-				lastFault = ""
-			} else if err.Error() != lastFault && ctx.Err() == nil {
-				lastFault = err.Error()
+				lastErrText = ""
+			} else if err.Error() != lastErrText && ctx.Err() == nil {
+				lastErrText = err.Error()
 				k.Log.Warn("cannot pass answers about merchants to the hub; the node tries again", "error", err)
 			}
 			wait = deliveryInterval
@@ -122,7 +122,7 @@ func (k *Keeper) findHub(ctx context.Context) (hub *risk.PutNode, err error) {
 	return hub, nil
 }
 
-// saveResults saves that the hub has received or refused answers. It ignores results of earlier answers.
+// saveResults records which answers the hub received or refused. It ignores results for outdated answers.
 func (k *Keeper) saveResults(results *apiv1.LinkList) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -5,8 +5,8 @@
 //
 //   - keeper.go: the parts of the feature, and its background work
 //   - merchants.go: the institution's merchants with their credit codes
-//   - questions.go: makes questions, and updates them when listings change
-//   - records.go: stores questions and requests, and makes their entries in the inbox
+//   - questions.go: creates questions, and updates them when listings change
+//   - records.go: stores questions and requests, and creates their entries in the inbox
 //   - delivery.go: passes answers to the hub
 //   - requests.go: the hub's side
 //   - service.go: the API for people and programs
@@ -35,10 +35,10 @@ type State interface {
 	Reader() *store.Reader
 }
 
-// Inbox has the entries that people of the institution read.
+// Inbox holds the entries that the institution's staff read.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
-	// Put is for changes that each node of the institution makes by itself.
+	// Put applies a change that each node of the institution makes independently.
 	Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error
 }
 
@@ -110,7 +110,7 @@ func (k *Keeper) Absorb(transaction *store.Cut) {
 	}
 }
 
-// Run makes and updates questions, and passes answers to the hub, until the context ends.
+// Run creates and updates questions, and passes answers to the hub, until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
 	var delivery sync.WaitGroup
 	delivery.Go(func() { k.deliverAnswers(ctx) }) // it waits for other nodes, which must not delay questions

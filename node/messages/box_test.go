@@ -45,8 +45,8 @@ func (box *testBox) reopen() {
 	box.Box = opened
 }
 
-// message returns a message of a type, such as partner.Ask, with the current time of the test. number is
-// the number of the hold (money of an order that is not paid out yet) or of the warning.
+// message returns a message of the given type, such as partner.Ask, dated at the test's current time.
+// Messages with the same number belong to one thread, which is about one hold or warning.
 func (box *testBox) message(number int, from, to, messageType string) *apiv1.KeptMessage {
 	m := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", number), AtMs: box.now.UnixMilli(), From: from, To: to, What: messageType}
 	switch messageType {
@@ -141,23 +141,23 @@ func TestARepeatedMessageChangesNothing(t *testing.T) {
 	box := newTestBox(t)
 	ask := box.message(1, wallet, acquirer, partner.Ask)
 	if n := box.put(ask, ask); n != 1 {
-		t.Errorf("%d have changed", n)
+		t.Errorf("got %d changed threads, want 1", n)
 	}
 	last := box.expectChanges(0, "A-1 asked*")
 	if n := box.put(ask); n != 0 {
-		t.Errorf("%d have changed", n)
+		t.Errorf("got %d changed threads, want 0", n)
 	}
 	box.expectChanges(last)
 	box.put(withReceipt(ask))
 	last = box.expectChanges(last, "A-1 asked")
-	box.put(ask, withReceipt(ask)) // a copy without the receipt does not take it away
+	box.put(ask, withReceipt(ask)) // a copy without the receipt keeps the stored receipt
 	box.expectChanges(last)
 	if list, _, _ := box.Copy(0, 10, "", ""); len(list) != 1 || list[0].Receipt == nil {
 		t.Errorf("%d messages are kept: %v", len(list), list)
 	}
 }
 
-// A reader knows all changes. Then a hold lapses while the node is down. The reader must still learn of it.
+// A reader that is up to date must see a hold or warning end, even if it ends while the node is down.
 func TestReaderSeesThatHoldsAndWarningsEnd(t *testing.T) {
 	for name, isRestarted := range map[string]bool{"the node runs": false, "the node is down": true} {
 		t.Run(name, func(t *testing.T) {
@@ -173,12 +173,12 @@ func TestReaderSeesThatHoldsAndWarningsEnd(t *testing.T) {
 					box.reopen()
 				}
 				if n := box.tick(); n != 1 {
-					t.Errorf("%d have changed", n)
+					t.Errorf("got %d changed threads, want 1", n)
 				}
 				last = box.expectChanges(last, c.want)
 				box.reopen()
 				if n := box.tick(); n != 0 {
-					t.Errorf("%d have changed again", n)
+					t.Errorf("got %d changed threads after a restart, want 0", n)
 				}
 				box.expectChanges(last)
 			}
@@ -282,8 +282,8 @@ func TestAWrongClockDeletesNothing(t *testing.T) {
 	box.expectChanges(0, "A-1 asked")
 }
 
-// One node can delete ended holds before another node does. The first node must not get them back from the
-// other node.
+// One node can delete ended holds before another node does. Ended holds must not be copied, or the first
+// node would get them back.
 func TestEndedThreadsAreNotCopied(t *testing.T) {
 	box := newTestBox(t)
 	box.put(box.message(1, acquirer, wallet, partner.Ask))
@@ -363,7 +363,7 @@ func TestPutSucceedsOnlyWhenMessagesAreOnDisk(t *testing.T) {
 	box.expectChanges(0, "A-1 asked")
 }
 
-// 100,000 holds of three messages each.
+// BenchmarkBox measures a box with 100,000 holds. Half have two messages and are open; the rest have three.
 func BenchmarkBox(b *testing.B) {
 	const holds = 100_000
 	box := newTestBox(b)

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// A program can ask for thousands of holds (money of an order that is not paid out yet). The cost of a
+// A program can request holds on the money of thousands of orders. The cost of a
 // request must not grow with the number of earlier requests.
 func TestLookupByOrderReadsNoOtherThreads(t *testing.T) {
 	box, count := newTestBox(t), 500

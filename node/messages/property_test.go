@@ -12,8 +12,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// reader is a program that continues after its last cursor, and remembers the state of each hold (money of
-// an order that is not paid out yet).
+// reader simulates a client that resumes from its last cursor and remembers the state of each hold.
 type reader struct {
 	cursor uint64
 	states map[string]string
@@ -36,7 +35,7 @@ func stateOf(box *testBox, t Thread) string {
 }
 
 // Messages come in any order, and the node restarts at any time. A reader that continues after its last cursor must
-// know the same in the end as a reader that reads everything.
+// end up with the same states as a reader that starts from the beginning.
 func TestReaderThatContinuesMissesNothing(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		box := newTestBox(t)

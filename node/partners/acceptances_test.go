@@ -11,8 +11,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// setAcceptance sets the amount up to which a partner's holds (money of an order that is not paid out yet)
-// need no person.
+// setAcceptance sets the amount up to which a partner's hold requests are allowed automatically.
 func (member *testMember) setAcceptance(partnerName string, amount int64) {
 	member.t.Helper()
 	if _, err := member.SetAcceptance(withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: "Li"}), &apiv1.SetAcceptanceRequest{Partner: partnerName, Currency: "CNY", Amount: amount, Hours: 24}); err != nil {
@@ -39,20 +38,20 @@ func (member *testMember) listToDo(about ...*apiv1.PartnerMessage) (list []strin
 func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 	member := newTestMember(t)
 	member.setAcceptance("acquirer", 500)
-	var asked []*apiv1.PartnerMessage
+	var requests []*apiv1.PartnerMessage
 	var signed []*apiv1.SignedMessage
 	for i := range 3 {
 		m := member.newMessage(i, "acquirer", partner.Ask)
 		if m.Orders = []string{"A-1"}; i == 2 {
 			m.Orders = []string{"A-2"}
 		}
-		asked, signed = append(asked, m), append(signed, member.signAs("acquirer", m))
+		requests, signed = append(requests, m), append(signed, member.signAs("acquirer", m))
 	}
 	member.deliverAs("acquirer", signed...)
-	if got := member.listToDo(asked...); !slices.Equal(got, []string{"hold", "look_up", "hold"}) {
+	if got := member.listToDo(requests...); !slices.Equal(got, []string{"hold", "look_up", "hold"}) {
 		t.Errorf("to do: %q", got)
 	}
-	held := &apiv1.AnswerHoldRequest{Id: asked[0].About, Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.at.UnixMilli() + 72*3_600_000}
+	held := &apiv1.AnswerHoldRequest{Id: requests[0].About, Answer: partner.Held, Amount: 500, PaidBy: "acquirer", OrderAmount: 500, UntilMs: member.at.UnixMilli() + 72*3_600_000}
 	if _, err := member.answerHoldAsLi(held); err == nil {
 		t.Error("money is held for 72 hours without a person; want an error above 24 hours")
 	}
@@ -63,7 +62,7 @@ func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 	}
 	member.at = member.at.Add(30 * time.Hour)
 	repeated := member.newMessage(7, "acquirer", partner.Ask)
-	repeated.Orders = asked[0].Orders
+	repeated.Orders = requests[0].Orders
 	member.deliverAs("acquirer", member.signAs("acquirer", repeated))
 	if got := member.listToDo(repeated); got[0] != "look_up" {
 		t.Errorf("the money of an order can be held again without a person, to do: %q", got)
@@ -71,7 +70,7 @@ func TestAcceptanceCoversOneHoldPerOrder(t *testing.T) {
 }
 
 // A full disk interrupts the handling of a delivery after its messages were stored. When the partner delivers them
-// again, people must still get an entry.
+// again, the inbox entry must still be created.
 func TestRepeatedDeliveryCompletesInterruptedOne(t *testing.T) {
 	member := newTestMember(t)
 	member.setAcceptance("acquirer", 100)
@@ -96,21 +95,21 @@ func TestRepeatedDeliveryCompletesInterruptedOne(t *testing.T) {
 // be in one currency.
 func TestOrderIsHeldOnceAndInOneCurrency(t *testing.T) {
 	member := newTestMember(t)
-	var asked []*apiv1.PartnerMessage
+	var requests []*apiv1.PartnerMessage
 	for i := range 3 {
 		m := member.newMessage(i, "acquirer", partner.Ask)
 		if m.Orders = []string{"A-1"}; i == 2 {
 			m.Currency = "USD"
 		}
 		member.deliverAs("acquirer", member.signAs("acquirer", m))
-		asked = append(asked, m)
+		requests = append(requests, m)
 	}
 	answer := func(i int, req *apiv1.AnswerHoldRequest) error {
-		req.Id = asked[i].About
+		req.Id = requests[i].About
 		_, err := member.answerHoldAsLi(req)
 		return err
 	}
-	for i := range asked {
+	for i := range requests {
 		if err := answer(i, &apiv1.AnswerHoldRequest{Answer: partner.Allow}); err != nil {
 			t.Fatal(err)
 		}
@@ -131,7 +130,7 @@ func TestOrderIsHeldOnceAndInOneCurrency(t *testing.T) {
 	}
 }
 
-// A node that copies old holds from other nodes must not make new entries for them.
+// A node that copies old holds from other nodes must not create inbox entries for them.
 func TestCopiedOldHoldMakesNoEntry(t *testing.T) {
 	member := newTestMember(t)
 	for i, days := range []int{100, 1} {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeAnswers has the merchant of each order that the institution has checked.
+// fakeAnswers maps each order that the institution checked to the tokens of its merchant.
 type fakeAnswers map[string][]*apiv1.AskedToken
 
 func (a fakeAnswers) answerAbout(order string) *apiv1.Decision {

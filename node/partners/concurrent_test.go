@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// answerLater answers a request for a hold (money of an order that is not paid out yet) a second later.
+// answerLater advances the clock by a second, then answers a hold request.
 func (member *testMember) answerLater(threadID string, req *apiv1.AnswerHoldRequest) {
 	member.t.Helper()
 	member.at = member.at.Add(time.Second)
@@ -88,7 +88,7 @@ func TestCursorOfNodeWithSameIDPrefixRestarts(t *testing.T) {
 	}
 }
 
-// Two colleagues ask for the same hold at two nodes. The first request remains. If money is held already, nothing is
+// Two colleagues request the same hold at two nodes. Only the first request stays open. If money is held already, nothing is
 // withdrawn, because the nodes may have different messages.
 func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 	member := newTestMember(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// fullPartner is a node that cannot store more holds (money of an order that is not paid out yet).
+// fullPartner is a node that cannot store more hold requests.
 type fullPartner struct {
 	apiv1.PartnerNodesClient
 	holds, others int // number of messages sent to it

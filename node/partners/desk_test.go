@@ -24,7 +24,7 @@ import (
 )
 
 // testMember is the [Service] of the institution "member". Nodes of other institutions send it messages
-// about holds (money of an order that is not paid out yet) and warnings.
+// about holds and warnings. A hold keeps the money of an order from being paid out.
 type testMember struct {
 	*Service
 	t     *testing.T
@@ -225,7 +225,7 @@ func (member *testMember) answerHoldAsLi(req *apiv1.AnswerHoldRequest) (*apiv1.H
 	return member.AnswerHold(withCaller(member.t.Context(), identity.Identity{Institution: "member", Name: "Li"}), req)
 }
 
-// The partner's colleagues have asked for the same order at two nodes.
+// Two employees of the partner request a hold on the same order, each at a different node.
 func TestNoMoreThanOrderAmountIsHeld(t *testing.T) {
 	member := newTestMember(t)
 	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "acquirer", partner.Ask)
@@ -249,7 +249,7 @@ func TestNoMoreThanOrderAmountIsHeld(t *testing.T) {
 	}
 }
 
-// Each request for a longer hold needs its own answer, even if it has the same words as the last request.
+// Each request for a longer hold needs its own answer, even if it cites the same court order as the last one.
 func TestEachRequestForLongerHoldIsAnswered(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
@@ -311,7 +311,7 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 	ownAsk := &apiv1.PartnerMessage{About: fmt.Sprintf("%032x", 2), AtMs: member.at.UnixMilli() - 1, From: "member", To: "acquirer", What: partner.Ask, Orders: []string{"A-2"}, Amount: 1, Currency: "CNY", Code: 12, Hours: 72}
 	noOrder, forged, fromFuture := member.newMessage(3, "acquirer", partner.Ask), member.newMessage(4, "member", partner.Ask), member.newMessage(5, "acquirer", partner.Ask)
 	noOrder.Orders, forged.To, fromFuture.AtMs = nil, "acquirer", member.at.AddDate(1, 0, 0).UnixMilli()
-	// A former node has signed this message, and the partner has a receipt for it.
+	// A former node signed this message, and the partner signed a receipt for it.
 	fromFormerNode := member.newMessage(7, "member", partner.Ask)
 	fromFormerNode.To = "acquirer"
 	signedByFormerNode := member.signAs("member", fromFormerNode)
@@ -354,7 +354,7 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 	}
 }
 
-// A process is killed when a request is on disk, and before the request has an entry.
+// The process is killed after it stores a request, but before it creates the request's inbox entry.
 func TestRequestGetsEntryAfterCrash(t *testing.T) {
 	member := newTestMember(t)
 	signed := member.signAs("acquirer", member.newMessage(1, "acquirer", partner.Ask))

@@ -18,7 +18,7 @@ func merchantToken(epoch uint32, merchant byte) *apiv1.AskedToken {
 	return &apiv1.AskedToken{Epoch: epoch, Token: bytes.Repeat([]byte{byte(epoch), merchant}, 8)}
 }
 
-// receiveGroup delivers requests about the orders and so on as one group. Their ids begin after firstID.
+// receiveGroup delivers hold requests as one group. For each n in orders, the order is A-n and the id is firstID+n.
 func (member *testMember) receiveGroup(name string, firstID int, orders ...int) (group string, ids []string) {
 	member.t.Helper()
 	var list []*apiv1.SignedMessage
@@ -31,7 +31,7 @@ func (member *testMember) receiveGroup(name string, firstID int, orders ...int) 
 	return group, ids
 }
 
-// wantEntries compares the open entries, each with its count and amount, after a tick of the node.
+// wantEntries runs a tick, then compares the new inbox entries with want, in the form "kind count amount".
 func (member *testMember) wantEntries(want ...string) {
 	member.t.Helper()
 	changed, err := member.box.Tick(true)

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// A hold is money of an order that is not paid out yet. Only one institution can have the payer of the
-// order as its customer.
+// The payer of an order is a customer of only one institution, so the order's money can be held for only
+// that institution.
 func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
 	member := newTestMember(t)
 	first, second := member.newMessage(1, "acquirer", partner.Ask), member.newMessage(2, "third", partner.Ask)
@@ -54,7 +54,7 @@ func TestAnswerToOldStateIsRefused(t *testing.T) {
 	}
 }
 
-// A person can correct a mistaken refusal, also the refusal of a longer hold. A permission from before the refusal is
+// A person can correct a mistaken refusal, including that of a longer hold. A permission given before the refusal is
 // no longer valid.
 func TestPersonCanCorrectRefusal(t *testing.T) {
 	member := newTestMember(t)
@@ -148,7 +148,7 @@ func TestWaitingTimesAreMeasured(t *testing.T) {
 	wantTimes(time.Minute, time.Minute)
 }
 
-// Each request of police or a court for a longer hold gets a new entry, even if an earlier one was answered.
+// Each request by police or a court for a longer hold gets a new inbox entry, even if an earlier one was answered.
 func TestEachRequestForLongerHoldGetsEntry(t *testing.T) {
 	member := newTestMember(t)
 	holdRequest := member.newMessage(1, "acquirer", partner.Ask)
@@ -214,7 +214,7 @@ func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
 	wantEntryState("done")
 }
 
-// If a program continues at another node of its institution, it reads everything there.
+// A cursor is valid only at the node that issued it. At any other node, the list starts from the beginning.
 func TestCursorOfAnotherNodeRestartsFromBeginning(t *testing.T) {
 	member := newTestMember(t)
 	for i := range 3 {
