@@ -32,7 +32,7 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 }
 
 // withMerchantTokens makes a call with the tokens of a merchant, so that its identifier stays on this machine. It
-// calls again if the keyring has changed meanwhile.
+// retries if the keyring changed in the meantime.
 func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, scopesVersion uint64) (Out, error)) (out Out, err error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
@@ -72,7 +72,7 @@ func (c *Client) ChangeEscrow(ctx context.Context, in *apiv1.ChangeEscrowRequest
 	return callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrow, in)
 }
 
-// Escrows returns the escrow with an id, or all escrows if the id is empty. The newest comes first.
+// Escrows returns the escrow with the given id, or all escrows if id is empty. The newest comes first.
 func (c *Client) Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error) {
 	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Id: id})
 	return out.GetEscrows(), err
@@ -97,7 +97,7 @@ func (c *Client) AddEscrowOrders(ctx context.Context, in *apiv1.AddEscrowOrdersR
 	return callEscrows(ctx, c, apiv1.EscrowsClient.AddEscrowOrders, in)
 }
 
-// ChangeEscrowOrders records what has happened to orders, and returns them.
+// ChangeEscrowOrders records changes to orders, and returns the updated orders.
 func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
 	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrowOrders, in)
 	return out.GetOrders(), err
@@ -136,7 +136,7 @@ func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscro
 	return orders.read(ctx, c, filter.After, true, each)
 }
 
-// CustomerOrders returns the orders of the institution's customers that are open in the escrows of an acquirer.
+// CustomerOrders returns the open orders that the institution's customers have in an acquirer's escrows.
 func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*apiv1.EscrowOrder, err error) {
 	for in := (&apiv1.ListCustomerOrdersRequest{Partner: acquirer}); ; in.After = list[len(list)-1].Order {
 		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListCustomerOrders, in)

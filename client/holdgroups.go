@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// ValidMerchant returns an error if a text is not the identifier of a merchant.
+// ValidMerchant returns an error if text is not a valid merchant identifier.
 func ValidMerchant(text string) error {
 	_, err := token.Normalise(risk.KindMerchant, text)
 	return err
@@ -45,7 +45,7 @@ func isUnimplemented(err error) bool {
 }
 
 // AskHolds asks for up to 2,000 holds, and returns one hold for each request. Orders of one merchant form a group, which
-// the partner answers as a whole. If a request is wrong, none is sent.
+// the partner answers as a whole. If any request is invalid, none is sent.
 //
 // An older node does not support groups, so the requests are sent to it one by one. If one of them fails, the result
 // contains the holds that were requested successfully.
@@ -88,7 +88,7 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 // calls another institution's node, because the call reveals which institution lost the complaint.
 func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
 	trusted := c.trustedNodes(nil)
-	ownNode := trusted[len(trusted)-1] // a node that the caller names is the last
+	ownNode := trusted[len(trusted)-1] // a node specified by the caller comes last
 	defer ownNode.Close()
 	out, err = query(ctx, ownNode, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WithdrawConcededHoldsResponse, error) {
 		return apiv1.NewHoldsClient(conn).WithdrawConcededHolds(ctx, &apiv1.WithdrawConcededHoldsRequest{Complaint: complaint})

@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If a merchant moves to another acquirer, this acquirer is asked whether the new number belongs to the merchant's
+// If a merchant moves to another acquirer, the new acquirer is asked whether the new number belongs to the merchant's
 // case. After a yes, the hub lists the new number. This listing is a link; see [risk.LinkOrigin].
 
-// The reason of a link in the answer to a check.
+// These notes explain a link in the answer to a check.
 const (
 	linkNote   = "this merchant was reported under another number; its acquirer has confirmed that it is the same merchant"
 	linkNoteZH = "该商户曾以其他商户编号被报送，其收单机构已确认为同一商户"
@@ -57,7 +57,7 @@ func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.Merch
 	}), nil
 }
 
-// NamesKind reports whether a check has a subject of a kind.
+// NamesKind reports whether the check has a subject of the given kind.
 func (q *Question) NamesKind(kind risk.Kind) bool {
 	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.subject.Kind == kind })
 }

@@ -24,7 +24,7 @@ type escrowNode interface {
 
 var _ escrowNode = (*client.Client)(nil)
 
-// escrowView is the page of an escrow: an acquirer keeps the money of its merchant's orders until their delivery.
+// escrowView is the escrow page. In an escrow, an acquirer keeps the money of a merchant's orders until delivery.
 type escrowView struct {
 	*apiv1.Escrow
 	pager
@@ -32,7 +32,7 @@ type escrowView struct {
 	SumRows, OrderRows [][]string // the first row has the titles
 	HasExcess          bool
 	CanDecide          bool
-	Form               url.Values // the decision that was refused
+	Form               url.Values // the submitted form, shown again after an error
 	Notice             string
 	Fault              *errorView
 }

@@ -16,7 +16,7 @@ type holdGroupNode interface {
 	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 }
 
-// holdGroupView is a group of holds: orders of one merchant that a partner has asked for together.
+// holdGroupView shows a group of holds that were requested together, on orders of one merchant.
 type holdGroupView struct {
 	ID, Sentence, Type, Words string
 	Record                    string // how the partner's earlier requests ended

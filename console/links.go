@@ -24,7 +24,7 @@ type linkNode interface {
 
 var _ linkNode = (*client.Client)(nil)
 
-// linkChoices returns the buttons of an inbox entry that decide about a link.
+// linkChoices returns the decision buttons for a link's inbox entry.
 func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 	yes, no := option{"yes", l.either("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.either("No, it does not", "否，不属于该案件")}
 	switch state := link.GetState(); {
@@ -69,7 +69,7 @@ func (c *Console) decideLink(v *visit) error {
 }
 
 // watchCreditCodes sends the credit codes from the submitted form of watched merchants to the node, and shows the
-// inbox. The form's merchants have been read before, so their unreadable lines are ignored here.
+// inbox. The form was already parsed for its merchants, so unreadable lines are ignored here.
 func (c *Console) watchCreditCodes(v *visit, page *inboxView) error {
 	node, hasLinks := c.node.(linkNode)
 	if !hasLinks {

@@ -4,7 +4,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// linkReasons has the reasons why a link was refused or has ended.
+// linkReasons maps the reason why a link was refused or ended to its explanation.
 var linkReasons = map[string]Text{
 	"other_merchant":    Say("it is another merchant", "并非同一商户"),
 	"evidence_missing":  Say("nothing shows that it is the same merchant", "缺少证明为同一商户的材料"),
@@ -23,8 +23,8 @@ func LinkReason(reason string) Text {
 	return Say("%[1]q", "%[1]q", reason) // a reason from a newer node
 }
 
-// Link explains the state of a question whether a merchant's number belongs to a case, or of an acquirer's request
-// at the hub.
+// Link explains the state of a question to an acquirer, or of an acquirer's request to the hub. Both are about
+// whether a merchant's number belongs to a case.
 func Link(link *apiv1.MerchantLink) Text {
 	isRequest := link.Institution != ""
 	switch state := link.State; {
@@ -61,7 +61,7 @@ func explainOwner(request *apiv1.MerchantLink) Text {
 	return Say("the directory of institution codes does not say whether the code %[1]s is its own", "机构代码表未载明代码 %[1]s 是否属于该机构", request.Acquirer)
 }
 
-// LinkCommands returns the commands that decide about a link, if somebody has to decide.
+// LinkCommands returns the commands for deciding on a link, if a decision is pending.
 func LinkCommands(link *apiv1.MerchantLink) (text Text, mustDecide bool) {
 	switch {
 	case link.GetState() == "asked":

@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// merchant has the tokens of a merchant's number and credit code, and the code of its acquirer. It has no
+// merchant holds the tokens of a merchant's number and credit code, and the code of its acquirer. It has no
 // pointers, so that a check can queue it without an allocation. In records its layout is:
 //
 //	u32 epoch | number 16 | credit code 16 | u8 length | acquirer
@@ -39,7 +39,7 @@ const (
 	maxMerchantRecords = 500_000
 	maxMerchantBytes   = 256 << 20
 	maxQueued          = 8_192
-	// OnboardedRetention is how long the merchant of a check is remembered.
+	// OnboardedRetention is how long a merchant from an onboarding check is remembered.
 	OnboardedRetention = 180 * 24 * time.Hour
 )
 
@@ -101,8 +101,8 @@ func (k *Keeper) saveWatched(list []merchant, replaces bool) error {
 	})
 }
 
-// RecordOnboarding queues the merchant of a check with the purpose onboarding, if this institution has sent the
-// check, and the check names one merchant and one credit code. It neither waits nor allocates.
+// RecordOnboarding queues the merchant of a check for onboarding. It ignores checks from other institutions, and
+// checks without exactly one merchant and one credit code. It neither blocks nor allocates.
 func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	number, company := onlySubject(q, risk.KindMerchant), onlySubject(q, risk.KindCompany)
 	if number < 0 || company < 0 || caller.Institution != k.Institution() {
@@ -140,7 +140,7 @@ func onlySubject(q *check.Query, kind risk.Kind) int {
 	return found
 }
 
-// saveOnboarded saves the queued merchants, and makes the questions about them. The caller has locked k.mu.
+// saveOnboarded saves the queued merchants, and creates questions about them. The caller must hold k.mu.
 func (k *Keeper) saveOnboarded() error {
 	if n := k.dropped.Swap(0); n > 0 {
 		k.Log.Warn("checks for onboarding came too quickly, so some merchants are not compared with cases; name them with risknet inbox watch", "merchants", n)

@@ -18,7 +18,7 @@ import (
 // Further questions are created by a later search.
 const maxOpenQuestions = 1_000
 
-// listings reads the listings of one view.
+// listings reads listings from one consistent version of the replicated state.
 type listings struct {
 	view   *check.View
 	reader *store.Reader
@@ -31,7 +31,7 @@ func (k *Keeper) currentListings() listings {
 }
 
 // findCase returns the listing of a link's credit code, or nil if it was removed. isKnown is false if this
-// node has not reached the listing's command yet.
+// node has not yet applied the command that created the listing.
 func (l listings) findCase(link *apiv1.MerchantLink) (source *risk.Standing, isKnown bool, err error) {
 	id, err := risk.ParseItemID(link.CaseListing)
 	if err != nil || id.Leaf >= l.view.Head.Size {
@@ -46,7 +46,7 @@ func (l listings) isCurrent(s *risk.Standing) bool {
 }
 
 // findNumber returns the current link of a number to a case, if there is one. isReported is true if the
-// reporter of the case has itself listed the number with the same code, in this case or in another one.
+// reporter of the case has itself listed the number with the same risk code, in this case or in another one.
 func (l listings) findNumber(number []byte, source *risk.Standing) (link *risk.Standing, isReported bool, err error) {
 	list, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
 	for i := range list {
@@ -67,7 +67,7 @@ func isCaseOfSuspect(s *risk.Standing) bool {
 		s.Body.Part != risk.PartVictim && s.Body.Category != risk.CategoryName
 }
 
-// searchAll makes the questions about all merchants.
+// searchAll compares all stored merchants with the cases, and saves any new questions.
 func (k *Keeper) searchAll(ctx context.Context) error {
 	questions, err := k.findQuestions(func(yield func(merchant) bool) {
 		for m := range k.allMerchants() {
@@ -135,7 +135,7 @@ func newLink(id string, number *apiv1.AskedToken, acquirer string, source *risk.
 		CaseListing: source.Listing.ID.String(), Code: uint32(source.Listing.Item.Code)}
 }
 
-// ask saves new questions. The caller has locked k.mu.
+// ask saves new questions. The caller must hold k.mu.
 func (k *Keeper) ask(questions []*apiv1.MerchantLink) error {
 	if len(questions) == 0 {
 		return nil
@@ -156,7 +156,7 @@ func (k *Keeper) ask(questions []*apiv1.MerchantLink) error {
 	return nil
 }
 
-// updateLinks updates all questions and requests to match the current listings. The caller has locked k.mu.
+// updateLinks updates all questions and requests to match the current listings. The caller must hold k.mu.
 func (k *Keeper) updateLinks() error {
 	for _, link := range k.selectLinks(nil) {
 		if err := k.updateLink(link); err != nil {

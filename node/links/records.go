@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A question and a request are both stored as a MerchantLink. A request has the name of the institution that has
-// sent it. Both are kept until their case ends.
+// A question and a request are both stored as a MerchantLink. Only a request has Institution set, to
+// its sender. Both are kept until their case ends.
 
 // The states of a question or request.
 const (
@@ -28,7 +28,7 @@ const (
 	stateEnded   = "ended"
 )
 
-// entryKinds has the kind of a question's entry in the inbox, by the question's state.
+// entryKinds maps the state of a question to the kind of its inbox entry.
 var entryKinds = map[string]string{stateAsked: "link_asked", stateNo: "link_asked", stateYes: "link_passed",
 	stateEntered: "link_entered", stateRefused: "link_refused", stateEnded: "link_ended"}
 
@@ -37,7 +37,7 @@ const (
 	entryPrefix = "link-"
 )
 
-// linkID returns the id of a question. With the name of an institution, it returns the id of its request.
+// linkID returns the id of a question. If institution is not empty, it returns the id of that institution's request.
 func linkID(institution string, number []byte, caseListing string) string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%x %s %s", number, caseListing, institution)))
 }
@@ -100,8 +100,8 @@ func needsPerson(link *apiv1.MerchantLink) bool {
 	return link.State != stateNo
 }
 
-// remove removes a link that is not needed any more. Its entry loses the tokens, because the case may have been an
-// error. The entry becomes new only if the institution has answered yes.
+// remove removes a link that is not needed any more. It erases the tokens from the inbox entry, because the case may
+// have been an error. The entry is reopened only if this institution answered yes.
 func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
 	mustTell := link.Institution == "" && (link.State == stateYes || link.State == stateEntered)
 	if k.inbox.Get(entryPrefix+link.Id) != nil || mustTell {
@@ -114,7 +114,7 @@ func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {
 	return k.links.Put(shared.Record{ID: link.Id, IsRemoved: true, IsDerived: true})
 }
 
-// repairEntry updates an entry that is older than its link, and makes a missing entry if somebody has to decide.
+// repairEntry updates an entry that is older than its link, and creates a missing entry in the states asked and yes.
 func (k *Keeper) repairEntry(link *apiv1.MerchantLink) error {
 	entry := k.inbox.Get(entryPrefix + link.Id)
 	if entry == nil && link.State != stateAsked && link.State != stateYes || entry != nil && entry.MerchantLink.GetVersion() >= link.Version {

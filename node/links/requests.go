@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution has at most maxWaitingRequests requests that wait for the hub, and maxRequests in all. Its further
-// answers stay at its own nodes, which send them again.
+// The hub stores at most maxWaitingRequests undecided requests per institution, and maxRequests in all. Answers
+// over the limit stay at the institution's nodes, which retry them.
 const maxWaitingRequests, maxRequests = 200, 2_000
 
 var errNotHub = status.Error(codes.FailedPrecondition, "this node does not belong to the hub")
@@ -74,7 +74,7 @@ func validateAnswers(answers []*apiv1.MerchantLink) error {
 }
 
 // requestOf returns the request that follows from an answer. isNew is true if the request has to be saved. If
-// the request is nil, this node does not have the case yet. A request that the node refuses by itself is not saved.
+// the request is nil, this node does not have the case yet. An automatically refused request is not saved.
 func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
 	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
 	previous := k.get(id)
@@ -113,8 +113,8 @@ type codeOwner uint8
 
 const (
 	ownerUnknown codeOwner = iota
-	ownerSame              // the directory of institution codes has the institution's name beside the code
-	ownerOther             // it has the name of another institution with a node instead
+	ownerSame              // the directory assigns the code to this institution
+	ownerOther             // the code belongs to another institution with a node
 )
 
 func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {

@@ -102,7 +102,7 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 	})
 }
 
-// RefuseLink saves the hub's refusal of a request. The acquirer's node gets it with its next call.
+// RefuseLink saves the hub's refusal of a request. The acquirer's node learns of it on its next call.
 func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (*apiv1.MerchantLink, error) {
 	if !slices.Contains([]string{"other_merchant", "evidence_missing", "not_your_merchant"}, req.Reason) {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有 %q 这种原因，请使用 other_merchant、evidence_missing 或 not_your_merchant",
@@ -119,7 +119,7 @@ func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (
 
 func refuse(err error) error { return wire.Refuse(codes.FailedPrecondition, err) }
 
-// change lets a person change a link, after the link was compared with the present listings.
+// change updates a link to match the current listings, then applies a person's edit and saves the result.
 func (k *Keeper) change(ctx context.Context, id string, edit func(*apiv1.MerchantLink) (hasChanged bool, err error)) (*apiv1.MerchantLink, error) {
 	k.links.Refresh(ctx)
 	k.mu.Lock()
