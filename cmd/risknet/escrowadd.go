@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/bilingual"
@@ -42,7 +43,8 @@ order number that the buyer's institution knows, too.
 With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the columns
 ` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
 --currency give the values that a line does not have. If a line is wrong, nothing is added. You can add
-the same table again: orders that the escrow has already stay as they are.
+the same table again: orders that the escrow has already stay as they are. If the table has a column
+merchant, all its lines must name the same one.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
@@ -133,6 +135,7 @@ func (a *escrowAdd) openRows(in io.Reader, options client.RowOptions) (*client.R
 	for i := range columns {
 		columns[i].Required = a.defaults()[columns[i].Name] == ""
 	}
+	columns = append(columns, listfile.Field{Name: "merchant"})
 	options.RefusesHiddenRows = true
 	rows, err := client.NewRowReader(in, options.WithFields(columns))
 	if err != nil {
@@ -178,6 +181,7 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var faults []error
 	var lines []holdLine
+	var merchant firstMerchant
 	file, firstLines := &holdFile{path: a.path}, map[string]int{}
 	for i := range table {
 		row := &table[i]
@@ -188,6 +192,9 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 		o, err := a.readLine(columns, row)
 		if first := firstLines[o.Order]; err == nil && first != 0 {
 			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", first)
+		}
+		if err == nil {
+			err = merchant.compare(columns, row)
 		}
 		if firstLines[o.Order] = row.Line; err != nil {
 			faults = append(faults, withLineNumber(columns, row.Line, err))
@@ -202,6 +209,26 @@ func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table
 			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
 	}
 	return orders, file.joinLineErrors(faults)
+}
+
+// firstMerchant is the first merchant that a table names, and its line.
+type firstMerchant struct {
+	name string
+	line int
+}
+
+// compare returns an error if a row names another merchant. An export of all unsettled orders would otherwise put the
+// money of honest merchants into the escrow.
+func (first *firstMerchant) compare(columns []client.Column, row *client.Row) error {
+	i := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "merchant" })
+	switch {
+	case i < 0 || row.Cells[i] == "":
+	case first.name == "":
+		*first = firstMerchant{row.Cells[i], row.Line}
+	case !strings.EqualFold(first.name, row.Cells[i]):
+		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: line %d has another one; an escrow is for one merchant, so remove the orders of all others", first.line)
+	}
+	return nil
 }
 
 func (a *escrowAdd) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
