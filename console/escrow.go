@@ -81,7 +81,7 @@ func (c *Console) showEscrow(v *visit, formErr error) error {
 	if page.pager, err = v.newPager(path, len(orders), escrowOrdersPerPage); err != nil {
 		return err
 	}
-	facts := fields.Escrow.Sheet([]*apiv1.Escrow{found}, v.format, "state", "end_reason", "ended_at", "suspended_until", "decide_by", "words", "code", "clause", "started_at", "started_by", "id")
+	facts := fields.Escrow.Sheet([]*apiv1.Escrow{found}, v.format, "state", "end_reason", "ended_at", "suspended_until", "decide_by", "expires_at", "words", "code", "clause", "started_at", "started_by", "id")
 	for i, value := range facts[1] {
 		if value != "" {
 			page.Facts = append(page.Facts, option{Value: value, Text: facts[0][i]})

@@ -1,6 +1,8 @@
 package escrow
 
 import (
+	"slices"
+
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,6 +49,28 @@ func (l *Listings) suffices(w risk.Weight) bool {
 // PermitEscrow reports whether two independent origins or an authority report that the merchant endangers prepaid
 // money.
 func (l *Listings) PermitEscrow() bool { return l.suffices(l.weigh(false)) }
+
+// ExpireAt returns the first expiry of a listing after which the others do not permit an escrow. It returns zero if the
+// listings do not permit one now.
+func (l *Listings) ExpireAt() int64 {
+	if !l.PermitEscrow() {
+		return 0
+	}
+	var expiries []int64
+	for _, s := range l.All {
+		if counts(s) && s.ActiveAt(l.Now) {
+			expiries = append(expiries, s.Listing.Item.Expiry)
+		}
+	}
+	slices.Sort(expiries)
+	later := *l
+	for _, later.Now = range expiries {
+		if !later.PermitEscrow() {
+			return later.Now
+		}
+	}
+	return 0
+}
 
 // AreSuspended reports whether only a suspension keeps the listings from permitting an escrow.
 func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(l.weigh(true)) }

@@ -104,6 +104,8 @@ const (
 	DecideAfter = 30 * day
 	// DecideAhead is how long before that time the inbox asks for the decision.
 	DecideAhead = 3 * day
+	// ExpiryAhead is how long before the expiry of an escrow's listings the inbox warns of it.
+	ExpiryAhead = 7 * day
 	// MaxKeep is how far ahead the next decision can be.
 	MaxKeep = 90 * day
 	// MaxSuspension is how long orders stay kept while a listing that the escrow needs is suspended. Money that was

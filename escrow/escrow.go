@@ -124,6 +124,11 @@ func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecideAhead.Milliseconds()
 }
 
+// ExpiresSoon reports whether kept orders become due to the merchant soon, because the escrow's listings expire.
+func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
+	return v.ExpiresAtMs != 0 && v.KeptOrders > 0 && now >= v.ExpiresAtMs-ExpiryAhead.Milliseconds()
+}
+
 // ValidateNotEnded returns an error if the escrow has ended.
 func (s *State) ValidateNotEnded() error {
 	if s.End != nil {

@@ -42,6 +42,7 @@ var Escrow = Table[escrowView]{
 	{"started_by", Always, "Started by", "启动人", plainValue(escrowView.GetStartedBy)},
 	{"started_at", Always, "Started at", "启动时间", timeValue(escrowView.GetStartedAtMs)},
 	{"decide_by", IfSet, "A person decides by", "人工决定期限", timeValue(escrowView.GetDecideByMs)},
+	{"expires_at", IfSet, "Its listings expire at", "名单记录到期时间", timeValue(escrowView.GetExpiresAtMs)},
 	{"words", IfSet, "Reason of the decision", "决定理由", plainValue(escrowView.GetWords)},
 	{"suspended_until", IfSet, "Suspended until", "暂停至", timeValue(escrowView.GetSuspendedUntilMs)},
 	{"ended_at", IfSet, "Ended at", "结束时间", timeValue(escrowView.GetEndedAtMs)},

@@ -55,7 +55,10 @@ type Escrow struct {
 	// Orders that wait for their delivery or for a decision.
 	KeptOrders uint32 `protobuf:"varint,16,opt,name=kept_orders,json=keptOrders,proto3" json:"kept_orders,omitempty"`
 	// Orders for which the settlement system has something to do.
-	ToDoOrders    uint32 `protobuf:"varint,17,opt,name=to_do_orders,json=toDoOrders,proto3" json:"to_do_orders,omitempty"`
+	ToDoOrders uint32 `protobuf:"varint,17,opt,name=to_do_orders,json=toDoOrders,proto3" json:"to_do_orders,omitempty"`
+	// While it is running: its listings expire then, unless they are renewed. The escrow ends with them, and the kept
+	// orders are due to the merchant.
+	ExpiresAtMs   int64 `protobuf:"varint,18,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -205,6 +208,13 @@ func (x *Escrow) GetKeptOrders() uint32 {
 func (x *Escrow) GetToDoOrders() uint32 {
 	if x != nil {
 		return x.ToDoOrders
+	}
+	return 0
+}
+
+func (x *Escrow) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
 	}
 	return 0
 }
@@ -1960,7 +1970,7 @@ var File_risknet_v1_escrow_proto protoreflect.FileDescriptor
 const file_risknet_v1_escrow_proto_rawDesc = "" +
 	"\n" +
 	"\x17risknet/v1/escrow.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x9d\x04\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xc1\x04\n" +
 	"\x06Escrow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12,\n" +
@@ -1984,7 +1994,8 @@ const file_risknet_v1_escrow_proto_rawDesc = "" +
 	"\vkept_orders\x18\x10 \x01(\rR\n" +
 	"keptOrders\x12 \n" +
 	"\fto_do_orders\x18\x11 \x01(\rR\n" +
-	"toDoOrders\"\xd6\x01\n" +
+	"toDoOrders\x12\"\n" +
+	"\rexpires_at_ms\x18\x12 \x01(\x03R\vexpiresAtMs\"\xd6\x01\n" +
 	"\tEscrowSum\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x19\n" +
 	"\btaken_in\x18\x02 \x01(\x03R\atakenIn\x12\x12\n" +

@@ -48,6 +48,13 @@ func (m *Escrow) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ExpiresAtMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExpiresAtMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x90
+	}
 	if m.ToDoOrders != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ToDoOrders))
 		i--
@@ -1756,6 +1763,9 @@ func (m *Escrow) SizeVT() (n int) {
 	if m.ToDoOrders != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.ToDoOrders))
 	}
+	if m.ExpiresAtMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ExpiresAtMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2852,6 +2862,25 @@ func (m *Escrow) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ToDoOrders |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 18:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ExpiresAtMs", wireType)
+			}
+			m.ExpiresAtMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ExpiresAtMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -164,7 +164,7 @@ type InboxEntry struct {
 	// exceptions_unneeded: exceptions of the institution let somebody pass whose listing was taken back since.
 	// payments_can_go_on: rules had held or refused payments, and nothing stops them since the rules have changed.
 	// escrow_possible: the reports about a watched merchant permit an escrow. escrow_decide, escrow_due, escrow_suspended,
-	// escrow_needs_merchant and escrow_ended, with the end_reason of the Escrow as reason.
+	// escrow_expiring, escrow_needs_merchant and escrow_ended, with the end_reason of the Escrow as reason.
 	// rules_braked: rules of a new set run as before, because they stopped too many good payments at nodes of the
 	// institution. members_braked: at the hub, other institutions say the same.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.

@@ -84,6 +84,9 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		fmt.Fprintf(w, "  decision: %s\n", oneLine(v.Words))
 	}
 	fmt.Fprintf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
+	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
+		fmt.Fprintf(w, "  its listings expire earlier, at %s; unless they are renewed, the merchant then gets the kept money\n", localTime(v.ExpiresAtMs))
+	}
 	if v.NeedsMerchant {
 		fmt.Fprintf(w, "  the merchant's tokens have changed; name it again: risknet escrow rekey %s MERCHANT\n", v.Id)
 	}

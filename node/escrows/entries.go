@@ -3,6 +3,7 @@ package escrows
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -28,6 +29,7 @@ func (s *Service) updateEntries() error {
 	for _, v := range views {
 		errs = append(errs,
 			s.setTask("escrow-decide-", v, escrow.NeedsDecision(v, now), &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}),
+			s.setTask("escrow-expiring-", v, escrow.ExpiresSoon(v, now), &apiv1.InboxEntry{What: "escrow_expiring", Count: v.KeptOrders, DueMs: v.ExpiresAtMs}),
 			s.setTask("escrow-due-", v, v.ToDoOrders > 0, &apiv1.InboxEntry{What: "escrow_due", Count: v.ToDoOrders}),
 			s.setTask("escrow-key-", v, v.NeedsMerchant, &apiv1.InboxEntry{What: "escrow_needs_merchant"}),
 			s.setTask("escrow-suspended-", v, v.State == escrow.Suspended, &apiv1.InboxEntry{What: "escrow_suspended", DueMs: v.SuspendedUntilMs}),
@@ -110,7 +112,7 @@ func (s *Service) updatePossibleEntries() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.Most, nil)
 	for _, e := range changed {
 		s.inboxCursor = max(s.inboxCursor, e.Cursor)
-		if e.Kind == risk.KindMerchant.String() && e.Token != nil && e.Escrow == "" {
+		if e.Kind == risk.KindMerchant.String() && e.Token != nil && isAboutWatchedSubject(e) {
 			s.candidates[fmt.Sprintf("escrow-possible-%x", e.Token.Token)] = &candidate{token: e.Token}
 		}
 	}
@@ -119,6 +121,12 @@ func (s *Service) updatePossibleEntries() error {
 		errs = append(errs, s.updatePossibleEntry(id, c))
 	}
 	return errors.Join(errs...)
+}
+
+// isAboutWatchedSubject reports whether an entry shows that its subject is the institution's own. Entries about payments
+// and holds do not, because the institution of a buyer has them too.
+func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
+	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
 
 func (s *Service) updatePossibleEntry(id string, c *candidate) error {

@@ -221,9 +221,14 @@ func (s *Service) ListEscrows(ctx context.Context, req *apiv1.ListEscrowsRequest
 // view returns an escrow as callers see it. The book must be locked.
 func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	v := stored.currentView()
-	if s.needsMerchant(stored.state) {
-		v = proto.CloneOf(v)
-		v.NeedsMerchant = true
+	if v.State == escrow.Ended {
+		return v
+	}
+	v = proto.CloneOf(v)
+	v.NeedsMerchant = s.needsMerchant(stored.state)
+	// followListings reads the same listings, and reports the error.
+	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
+		v.ExpiresAtMs = listings.ExpireAt()
 	}
 	return v
 }

@@ -1,6 +1,7 @@
 package escrows
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"fmt"
@@ -38,6 +39,7 @@ type testNode struct {
 	ledgerSize uint64
 	epoch      uint32
 	states     []risk.ListingState // of the merchant's listings, each of another reporter
+	expiries   map[int]int64       // by the index in states; other listings expire after more than a year
 	holds      []*apiv1.Hold
 	holdsAt    uint64
 }
@@ -55,7 +57,7 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 	for i, state := range n.states {
 		if slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == n.epoch }) {
 			listings.All = append(listings.All, &risk.Standing{Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
-				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: now + 1, Origin: risk.Origin{Kind: risk.OriginOwn}}}})
+				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: cmp.Or(n.expiries[i], now+400*day.Milliseconds()), Origin: risk.Origin{Kind: risk.OriginOwn}}}})
 		}
 	}
 	return listings, n.ledgerSize, nil
@@ -182,6 +184,35 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	n.after(0, "running 2000 escrow_due")
 	n.must(n.changeOrders(escrow.Returned, "", "T-1", "T-2"))
 	n.after(0, "running 0")
+}
+
+func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
+	n := newTestNode(t)
+	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli(), 1: n.clock.Add(25 * day).UnixMilli()}
+	n.after(12*day, "running 2000")
+	n.after(day, "running 2000 escrow_expiring")
+	n.states = append(n.states, risk.Active) // with a third origin, the second expiry counts
+	n.after(0, "running 2000")
+	n.after(8*day, "running 2000 escrow_expiring")
+	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
+		t.Errorf("the entry is due at %d; want %d", due, n.expiries[1])
+	}
+	n.after(4*day, "ended 2000 escrow_due escrow_ended")
+}
+
+func TestOnlyAWatchedMerchantGetsTheEntryThatAnEscrowIsPossible(t *testing.T) {
+	n := newTestNode(t)
+	for what, want := range map[string]bool{"payments_passed": false, "hold_answered": false, "subject_listed": true} {
+		token := &apiv1.AskedToken{Epoch: n.epoch, Token: fmt.Appendf(nil, "%16s", what)}
+		n.must(n.box.Put(what, func(e *apiv1.InboxEntry) bool {
+			e.What, e.Kind, e.Token = what, "merchant", token
+			return true
+		}))
+		n.must(n.tick())
+		if got := n.box.Get(fmt.Sprintf("escrow-possible-%x", token.Token)) != nil; got != want {
+			t.Errorf("%s: got %v; want %v", what, got, want)
+		}
+	}
 }
 
 func TestSuspensionKeepsOrdersFor72Hours(t *testing.T) {
