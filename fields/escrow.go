@@ -33,7 +33,7 @@ func wordValue[M any](words Words, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }
 
-// Escrow describes the fields of an escrow: an acquirer keeps the money of its merchant's orders until their delivery.
+// Escrow describes the fields of an escrow, in which an acquirer keeps the money of orders until delivery.
 var Escrow = Table[escrowView]{
 	{"id", Always, "Id", "编号", plainValue(escrowView.GetId)},
 	{"state", Always, "State", "状态", wordValue(EscrowStates, escrowView.GetState)},
@@ -88,7 +88,7 @@ var EscrowOrder = Table[escrowOrder]{
 	{"cursor", Always, "", "", plainValue(escrowOrder.GetCursor)},
 }
 
-// CustomerOrder describes the fields of an order that the buyer's institution gets: the first ones, up to "open".
+// CustomerOrder describes the fields that the buyer's institution sees: the first six of EscrowOrder.
 var CustomerOrder = EscrowOrder[:6:6]
 
 // Confirmation describes the confirmation of a buyer's institution that an order was delivered.
@@ -100,8 +100,8 @@ var Confirmation = Table[confirmation]{
 	{"at", Always, "Confirmed at", "确认时间", timeValue(confirmation.GetAtMs)},
 }
 
-// EscrowOrderForm has the fields of an order that is added to an escrow. Its number has the same titles as in a
-// request for a hold, because both name the same order.
+// EscrowOrderForm has the fields of an order that is added to an escrow. The order number accepts the same column
+// titles as in a hold request, because both refer to the same order.
 var EscrowOrderForm = Form[newOrder]{
 	{Field: HoldRequestForm[0].Field, English: "Order", Chinese: "订单号", Advice: "give the number of the order",
 		Set: func(in newOrder, text string) (err error) { in.Order, err = client.OrderNumber(text); return err }},

@@ -31,7 +31,7 @@ func newEscrowCommand() *cobra.Command {
 
 const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant such as 0102/4711 for its newest escrow."
 
-// findEscrow returns the escrow that the user has named by its id or by its merchant. The error does not include the
+// findEscrow returns the escrow that the user specified by id or by merchant. The error does not include the
 // merchant's identifier, because scripts write errors to logs.
 func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv1.Escrow, err error) {
 	var list []*apiv1.Escrow
@@ -50,7 +50,7 @@ func findEscrow(ctx context.Context, c *client.Client, name string) (found *apiv
 	return list[0], nil
 }
 
-// withEscrow runs a command with the escrow that the user has named.
+// withEscrow runs a command with the escrow that the user specified.
 func withEscrow(cmd *cobra.Command, name string, call func(*client.Client, *apiv1.Escrow) error) error {
 	return withNode(cmd, func(c *client.Client) error {
 		found, err := findEscrow(cmd.Context(), c, name)

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// escrowAdd has the flags of risknet escrow add.
+// escrowAdd holds the flags of risknet escrow add.
 type escrowAdd struct {
 	path, paidBy, currency string
 	isDryRun               bool
@@ -176,7 +176,7 @@ func (a *escrowAdd) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, erro
 	}
 }
 
-// readLines returns the orders of a table, or the errors of all wrong lines. It recognises total lines and rounded
+// readLines returns the orders of a table, or the errors of all invalid lines. It recognises total lines and rounded
 // order numbers, as for a table of holds.
 func (a *escrowAdd) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var faults []error

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// The commands of this file are for the institution of a buyer, whose order is in the escrow of an acquirer.
+// A buyer's institution uses the commands in this file when an acquirer keeps the buyer's order in escrow.
 
 func addAcquirerFlag(cmd *cobra.Command) *string {
 	name := cmd.Flags().String("partner", "", "the acquirer: the `institution` that has the money (required)")

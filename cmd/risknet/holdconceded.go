@@ -12,15 +12,16 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// concededHoldsJSON has the ids of the holds that a conceded complaint concerns.
+// concededHoldsJSON lists the ids of the holds affected by a conceded complaint.
 type concededHoldsJSON struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
-	Kept      []string `json:"kept,omitempty"`      // they have a reference of police or a court
+	Kept      []string `json:"kept,omitempty"`      // backed by a police or court order
 	Unmatched []string `json:"unmatched,omitempty"` // their merchant is not known
 }
 
-// withdrawConcededHolds returns the holds of a complaint that the institution has conceded, or nil if there are none.
-// The concession is in the ledger already, so a failure is only printed as a note.
+// withdrawConcededHolds asks the node to withdraw the holds of a conceded complaint, and returns the affected
+// holds, or nil if there are none. On failure, it prints a note and returns the error. The concession itself is
+// already in the ledger.
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {

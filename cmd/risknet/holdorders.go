@@ -29,7 +29,7 @@ Your node does not know which orders were delivered. To remove some, save the ou
 
 Orders of one merchant form a group: the partner gets one entry in its inbox, and answers all at once.`
 
-// storedOrders has the flags with which `hold ask` takes the orders of a merchant from the stored answers.
+// storedOrders holds the flags that make `hold ask` find a merchant's orders in the stored answers to checks.
 type storedOrders struct {
 	since       string
 	yes, dryRun bool
@@ -53,8 +53,8 @@ type paidOrderJSON struct {
 	isApproved    bool // the institution has reported that the payment went through
 }
 
-// paidOrderOf returns the order of the stored answers with one transaction id. If its money cannot be asked for, the
-// result is the reason.
+// paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be requested for
+// the order, reason explains why.
 func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string) {
 	var outcomes []*apiv1.PaymentOutcome
 	for _, d := range answers {
@@ -115,7 +115,7 @@ func (o *storedOrders) readAnswers(cmd *cobra.Command, c *client.Client, merchan
 	return answers, nil
 }
 
-// findOrders returns the merchant's orders, the oldest first. It says how many payments it
+// findOrders returns the merchant's orders, the oldest first. It prints how many payments it
 // leaves out, and why.
 func (o *storedOrders) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
 	answers, err := o.readAnswers(cmd, c, template.Merchant)
@@ -182,7 +182,7 @@ func (o *storedOrders) readTemplate(cmd *cobra.Command, defaults *holdDefaults) 
 	return template, nil
 }
 
-// requestHolds shows the merchant's orders, and asks for them once the person has confirmed that.
+// requestHolds shows the merchant's orders, and requests holds on them after the user confirms.
 func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
 	template, err := o.readTemplate(cmd, defaults)
 	if err != nil {
@@ -205,7 +205,7 @@ func (o *storedOrders) requestHolds(cmd *cobra.Command, defaults *holdDefaults) 
 		for _, order := range orders {
 			line := holdLine{request: order.request(template, order.Order)}
 			if line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]; len(line.earlierRequests) > 0 {
-				// Only a request without an answer is repeated. A person names the order to ask again in other cases.
+				// Only a lapsed request is repeated. To repeat any other, the user must specify the order.
 				if last := slices.MaxFunc(line.earlierRequests, compareImportance); last.State == partner.Lapsed && !last.Withdrawn {
 					line.replaced = last
 				} else {
@@ -254,6 +254,7 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 }
 
 // refuseUnusedFlags refuses --dry-run without --since, because the command would send the requests.
+// It also refuses --since together with an order or --file.
 func (o *storedOrders) refuseUnusedFlags(hasOtherOrders bool) error {
 	switch {
 	case o.since == "" && o.dryRun:

@@ -33,9 +33,9 @@ type linkJSON struct {
 	Code        uint32 `json:"code"`
 	Listing     string `json:"listing,omitempty"`
 	Reason      string `json:"reason,omitempty"`
-	IsDelivered bool   `json:"delivered,omitempty"` // the hub has the yes
+	IsDelivered bool   `json:"delivered,omitempty"` // the hub received the answer yes
 	From        string `json:"from,omitempty"`      // at the hub: the institution that has answered
-	IsOwnCode   bool   `json:"own_code,omitempty"`  // at the hub: the acquirer's code belongs to it
+	IsOwnCode   bool   `json:"own_code,omitempty"`  // at the hub: the acquirer's code belongs to From
 
 	link *apiv1.MerchantLink
 }
@@ -81,7 +81,7 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 	})
 }
 
-// shownQuestions is the largest number of questions that a command prints beside its result.
+// shownQuestions is the maximum number of questions that a command prints beside its result.
 const shownQuestions = 20
 
 // questionLines returns a line for each of the first questions, and one that counts the rest.
