@@ -23,6 +23,7 @@ type Order struct {
 	// holdRefunds is the sum of the holds that were released because of a refund. That is usually a refund that is
 	// also recorded in the escrow, so only the higher of both sums counts.
 	holdRefunds int64
+	holdReturns int64 // sum of the holds whose money went back to the buyer, even if the order had no more
 }
 
 // AddOf returns the event with which an order was added, and the events after it. It returns nil if the order was
@@ -75,6 +76,9 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	for _, h := range holds {
 		o.applyHold(h)
 	}
+	// A hold can be recorded as returned after its end. That may be money which the escrow has as refunded or returned
+	// already. But what the merchant got cannot have gone back too, unless it was paid twice.
+	o.Excess += min(o.PaidOut, max(0, o.holdReturns+o.PaidOut-o.Amount))
 	o.setState()
 	return o
 }
@@ -123,8 +127,11 @@ func (o *Order) apply(e *Event) {
 	switch refunds := max(o.ownRefunds, o.holdRefunds); e.What {
 	case PaidOut:
 		total = &o.PaidOut
-	case Returned, HoldReturned:
+	case Returned:
 		total = &o.Returned
+	case HoldReturned:
+		total = &o.Returned
+		o.holdReturns += e.Amount
 	case Refunded:
 		o.ownRefunds += e.Amount
 		amount = max(o.ownRefunds, o.holdRefunds) - refunds
@@ -135,7 +142,7 @@ func (o *Order) apply(e *Event) {
 	moved := min(amount, o.Open)
 	*total += moved
 	o.Open -= moved
-	if movesMoney(e) { // a hold can also return money that the merchant had already
+	if movesMoney(e) { // OrderOf adds the excess of holds
 		o.Excess += amount - moved
 	}
 }
@@ -167,11 +174,11 @@ func (o *Order) setState() {
 func (o *Order) applyHold(h *apiv1.Hold) {
 	what, isHeld := "", h.State == partner.Held || h.State == partner.PartlyHeld
 	switch {
+	case h.State == partner.Returned:
+		what = HoldReturned
 	case o.Open == 0:
 	case isHeld, h.ToDo == partner.ToHold: // a request that nobody has allowed delays nothing
 		o.Hold = h.Id
-	case h.State == partner.Returned:
-		what = HoldReturned
 	case h.State == partner.Released && h.Reason == "refunded":
 		what = HoldRefunded
 	}

@@ -110,6 +110,37 @@ func TestPaymentsAtTwoNodesAreShownAsExcess(t *testing.T) {
 	}
 }
 
+func TestReturnOfAnEndedHoldIsExcessOnlyIfTheMerchantGotTheMoney(t *testing.T) {
+	for name, c := range map[string]struct {
+		events []*Event
+		want   string
+		excess int64
+	}{
+		"before the payout":      {[]*Event{{What: Delivered}}, "due 600+0+0+400 pay_out", 0},
+		"after the payout":       {[]*Event{{What: Delivered}, {What: PaidOut}}, "paid_out 0+1000+0+0", 400},
+		"after a part went back": {[]*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Delivered}, {What: PaidOut}}, "paid_out 0+700+300+0", 100},
+		"after a decided return": {[]*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", 0},
+		"after a whole refund":   {[]*Event{{What: Refunded}}, "refunded 0+0+1000+0", 0},
+	} {
+		o := newTestOrder()
+		for _, e := range c.events {
+			if _, err := o.record(e); err != nil {
+				t.Fatal(name, err)
+			}
+		}
+		o.holds = []*apiv1.Hold{{Id: "h", State: partner.Returned, Held: 400, Currency: "CNY"}}
+		unsaved := o.state()
+		o.saveHoldEvents()
+		saved := o.state()
+		o.holds = nil // the hold was deleted
+		for _, got := range []*Order{unsaved, saved, o.state()} {
+			if summary(got) != c.want || got.Excess != c.excess {
+				t.Errorf("%s: %q with the excess %d; want %q with %d", name, summary(got), got.Excess, c.want, c.excess)
+			}
+		}
+	}
+}
+
 // randomStep does something to an order at one node. It returns the amount that the node has let the settlement
 // system pay out or return.
 func randomStep(t *testing.T, random *rand.Rand, o *testOrder) (paidOut, returned int64) {
