@@ -41,10 +41,26 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 			if err := applyFlags(currency); err != nil {
 				return nil, err
 			}
-			return c.AnswerHold(cmd.Context(), req)
+			if h, err = c.AnswerHold(cmd.Context(), req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
+				warnOfPayout(cmd, c, h)
+			}
+			return h, err
 		})
 	}
 	return cmd
+}
+
+// warnOfPayout warns if an escrow has paid money of a hold out to the merchant. The answer is not refused, because the
+// acquirer can take the money from the merchant's balance. A node or a profile without escrows gives no warning.
+func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
+	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
+	if err != nil || len(list) == 0 {
+		return
+	}
+	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
+		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; what goes back to the payer is paid twice, unless you recover it from the merchant",
+			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
+	}
 }
 
 // answerWithoutFlags returns an addFlags function for an answer that takes no flags.
