@@ -35,6 +35,9 @@ func Link(link *apiv1.MerchantLink) Text {
 		return Say("%[1]s has taken its request back", "%[1]s 已撤回申请", link.Institution)
 	case state == "no":
 		return Say("the number does not belong to the case of listing %[1]s; you are not asked again", "该商户编号不属于名单记录 %[1]s 的案件，此后不再询问", link.CaseListing)
+	case state == "yes" && isRequest && link.Reason != "":
+		return Say("%[1]s says again that a merchant of its own belongs to the case of listing %[2]s (code %02[3]d). An earlier link of this number has ended, because %[4]s; ask what is new before you enter it",
+			"%[1]s 再次确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）。该商户编号此前的关联已终止，原因：%[4]s；登记前请向其核实有何新情况", link.Institution, link.CaseListing, link.Code, LinkReason(link.Reason))
 	case state == "yes" && isRequest:
 		return Say("%[1]s says that a merchant of its own belongs to the case of listing %[2]s (code %02[3]d); %[4]s",
 			"%[1]s 确认其一家商户属于名单记录 %[2]s 的案件（风险类型 %02[3]d）；%[4]s", link.Institution, link.CaseListing, link.Code, explainOwner(link))

@@ -138,6 +138,21 @@ func TestHubVerifiesRequests(t *testing.T) {
 	}
 }
 
+func TestNewRequestShowsThatAnEarlierLinkHasEnded(t *testing.T) {
+	h := newTestHub(t)
+	h.pass("yes", 2, "0203", h.source, 1)
+	ended := h.selectLinks(nil)[0]
+	ended.State, ended.Reason = stateEnded, "link_ended"
+	requireNoError(t, h.save(ended, byThisNode))
+	for i, answer := range []string{"yes", "no", "yes"} {
+		h.pass(answer, 2, "0203", h.source, int64(2+i))
+		requireNoError(t, h.update())
+		if got := h.selectLinks(nil)[0]; got.State != answer || got.Reason != "link_ended" {
+			t.Fatalf("after answer %d, the hub has %v", i+1, got)
+		}
+	}
+}
+
 func TestOnboardingCheckAsksWithoutAllocation(t *testing.T) {
 	h := newTestHub(t)
 	query := &check.Query{Subjects: []check.Subject{

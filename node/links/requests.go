@@ -84,7 +84,7 @@ func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *
 	case answer.State == stateNo && previous == nil:
 		return answer, false, nil
 	case answer.State == stateNo:
-		previous.State, previous.Reason, previous.AnsweredMs = stateNo, "", answer.AnsweredMs
+		previous.State, previous.Reason, previous.AnsweredMs = stateNo, earlierEnd(previous), answer.AnsweredMs
 		return previous, true, nil
 	}
 	current := k.currentListings()
@@ -104,8 +104,17 @@ func (k *Keeper) requestOf(sender string, answer *apiv1.MerchantLink) (request *
 	}
 	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, source)
 	request.State, request.AnsweredMs, request.Version = stateYes, answer.AnsweredMs, previous.GetVersion()
-	request.Institution, request.IsOwnCode = sender, owner == ownerSame
+	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerSame, earlierEnd(previous)
 	return request, true, nil
+}
+
+// earlierEnd returns the reason of a request whose link was entered and has ended, and otherwise an empty text. A new
+// request keeps this reason, so that the hub does not undo a complaint without knowing of it.
+func earlierEnd(previous *apiv1.MerchantLink) string {
+	if previous.GetReason() == "link_ended" {
+		return previous.Reason
+	}
+	return ""
 }
 
 // codeOwner says whether an acquirer's code belongs to an institution.
