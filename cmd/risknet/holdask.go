@@ -174,6 +174,7 @@ func askOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest)
 	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
 		noteLostMerchants(cmd, 1)
 	}
+	noteOtherMerchants(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
 		note(cmd, "whether %s has the request is not known: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
 )
 
 // compareWithEarlier resolves the partner institution on each line, and compares the line with
@@ -142,6 +143,7 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 	holds, err := sent.send(cmd, c, lines)
 	noteUnsentFields(cmd, lines)
 	if err == nil {
+		noteOtherMerchants(cmd, c, lines)
 		err = awaitDelivery(cmd.Context(), c, holds)
 	}
 	text := sent.summary(holds)
@@ -240,5 +242,33 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 		if line.unsentField != "" {
 			note(cmd, "line %d: the %s differs from the request that %s has already answered, so it is not sent; the hold of order %s is %s", line.number, line.unsentField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
 		}
+	}
+}
+
+// noteOtherMerchants says how many lines name another merchant than the open request that covers them. The merchant
+// of a request cannot be changed, and a complaint would withdraw the hold with those of the wrong merchant.
+func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) {
+	tokens := map[string][]*apiv1.AskedToken{}
+	var orders []string
+	for _, l := range lines {
+		merchant := l.request.Merchant
+		if merchant == "" || len(l.coveredBy.GetMerchantTokens()) == 0 || l.coveredBy.EndedAtMs != 0 {
+			continue
+		}
+		if tokens[merchant] == nil {
+			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
+			if err != nil {
+				note(cmd, "whether earlier requests have the same merchant is not known: %v", err)
+				return
+			}
+			tokens[merchant] = subject.Tokens
+		}
+		if known := l.coveredBy.MerchantTokens; partner.ShareEpoch(known, tokens[merchant]) && !partner.SameMerchant(known, tokens[merchant]) {
+			orders = append(orders, l.request.Order)
+		}
+	}
+	if len(orders) > 0 {
+		note(cmd, "the merchant is not changed for %s, such as that of order %s, because you have asked before with another merchant; to correct it, withdraw the request (risknet hold withdraw) and ask again",
+			countText(len(orders), "hold"), oneLine(orders[0]))
 	}
 }
